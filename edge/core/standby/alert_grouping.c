@@ -412,12 +412,8 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
     struct review v = {.e = e, .s = s, .now = now, .out = out};
     struct standby_incident *i;
 
-    if (s->global_state == NULL || s->mirrors_seen != uplink_mirrors_received(edge_uplink(e))) {
-        standby_global_state_free(s->global_state);
-        s->global_state = standby_global_state_new(e, now);
-        s->mirrors_seen = uplink_mirrors_received(edge_uplink(e));
-        v.n = PARSING_WEIGHT * standby_global_state_size(s->global_state);
-    }
+    if (standby_global_state_is_stale(e))
+        v.n = PARSING_WEIGHT * standby_global_state_rebuild(e, now);
     s->acks_end_mono_ms = TIME_NEVER;
     TAILQ_FOREACH (i, &s->incidents, link) {
         standby_answers_import_ends(e, i);

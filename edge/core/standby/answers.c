@@ -57,7 +57,7 @@ void standby_answer_record(const struct edge *e, struct standby_incident *i,
      * unless that may be another incident's. */
     snooze = ack_list_snooze(&i->facts.acks);
     if (snooze != NULL && (strcmp(snooze->id, ack->id) == 0 || ack->timeout_ms == 0 ||
-                           !standby_global_is_shared(edge_standby(e)->global_state, i->r.id))) {
+                           !standby_global_summary(e, i->r.id).is_shared)) {
         i->r.ack.snoozed = true;
         i->r.ack.timeout_ms = snooze->at_mono_ms + snooze->snooze_ms - i->ack_mono_ms;
     }
@@ -273,21 +273,21 @@ bool standby_ack_has_timed_out(const struct standby_incident *i, struct now now)
 
 int64_t standby_ack_timeout_ms(const struct edge *e, const char *id)
 {
-    int64_t ms = standby_global_ack_timeout_ms(edge_standby(e)->global_state, id);
+    int64_t ms = standby_global_summary(e, id).ack_timeout_ms;
 
     return ms >= 0 ? ms : edge_config(e)->federation->standby.ack_timeout_ms;
 }
 
 int64_t standby_answers_timeout_ms(const struct edge *e, const struct standby_incident *i)
 {
-    int64_t ms = standby_global_ack_timeout_ms(edge_standby(e)->global_state, i->r.id);
+    int64_t ms = standby_global_summary(e, i->r.id).ack_timeout_ms;
 
     return ms >= 0 ? ms : i->r.ack.timeout_ms;
 }
 
 int64_t standby_answers_first_expiry(const struct edge *e, const struct standby_incident *i)
 {
-    if (!edge_standby(e)->on || !standby_global_is_shared(edge_standby(e)->global_state, i->r.id))
+    if (!edge_standby(e)->on || !standby_global_summary(e, i->r.id).is_shared)
         return TIME_NEVER;
     if (i->seen.ack_is_global)
         return i->seen.expires_mono_ms;
@@ -300,8 +300,7 @@ bool standby_answers_end_foreign_snooze(const struct edge *e, struct standby_inc
     const struct ack *snooze = ack_list_snooze(&i->facts.acks);
 
     if (snooze == NULL || !i->seen.ack_is_global || i->seen.expires_mono_ms <= now.mono_ms ||
-        !standby_global_is_shared(edge_standby(e)->global_state, i->r.id) ||
-        strcmp(snooze->id, i->r.ack.id) == 0)
+        !standby_global_summary(e, i->r.id).is_shared || strcmp(snooze->id, i->r.ack.id) == 0)
         return false;
     facts_end_answer(&i->facts, snooze);
     STANDBY_EACH_FIRING (i, f) {

@@ -79,6 +79,8 @@ struct standby_global_state {
     /* Some mirror came from an older global node, which does not list an incident's standby IDs. */
     bool has_legacy_mirror;
     size_t mirrors_n;
+    uint64_t mirrors_seen; /* The value of uplink_mirrors_received for this snapshot. */
+    const struct spool *spool;
     struct str site;
     struct now now;
     int64_t ahead_ms; /* How far the global nodes' wall clock is ahead of now.wall_ms. */
@@ -340,20 +342,26 @@ static int64_t ahead_ms(const struct edge *e, struct now now)
     return 0;
 }
 
-struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now)
+bool standby_global_state_is_stale(const struct edge *e)
+{
+    const struct standby_global_state *k = edge_standby(e)->global_state;
+
+    return k == NULL || k->mirrors_seen != uplink_mirrors_received(edge_uplink(e));
+}
+
+size_t standby_global_state_rebuild(struct edge *e, struct now now)
 {
     struct standby_global_state *k = xcalloc(1, sizeof(*k));
 
+    standby_global_state_free(edge_standby(e)->global_state);
+    edge_standby(e)->global_state = k;
+    k->mirrors_seen = uplink_mirrors_received(edge_uplink(e));
+    k->spool = uplink_spool(edge_uplink(e));
     k->now = now;
     k->ahead_ms = ahead_ms(e, now);
     k->a = arena_new(0);
     k->site = arena_str(k->a, edge_config(e)->federation->site);
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
-    return k;
-}
-
-size_t standby_global_state_size(const struct standby_global_state *k)
-{
     return k->mirrors_n;
 }
 
@@ -386,38 +394,37 @@ static bool is_known_from_peer(const struct standby_global_state *k, const struc
 
 /* Returns whether the set has episode `first` of the row's alert, or a later one. A sender may use
  * a startsAt again, so only this edge's own reports count. */
-static bool has_episode_since(const struct firing_set *set, struct str site,
-                              const struct spool *spool, const struct spool_row *row,
-                              uint64_t first)
+static bool has_episode_since(const struct standby_global_state *k, const struct firing_set *set,
+                              const struct spool_row *row, uint64_t first)
 {
     /* A cursor of a later epoch would include every row of an edge that was restored from a backup.
      */
-    if (stream_cursors_has(&set->rows, spool_stream(spool).p, spool_epoch(spool), INT64_MAX))
+    if (stream_cursors_has(&set->rows, spool_stream(k->spool).p, spool_epoch(k->spool), INT64_MAX))
         return false;
-    return firing_set_has(set, &(struct firing){.stream = spool_stream(spool).p,
-                                                .alert = firing_alert_id(site, row->fp),
-                                                .first = {spool_epoch(spool), first},
-                                                .last = {spool_epoch(spool), INT64_MAX}});
+    return firing_set_has(set, &(struct firing){.stream = spool_stream(k->spool).p,
+                                                .alert = firing_alert_id(k->site, row->fp),
+                                                .first = {spool_epoch(k->spool), first},
+                                                .last = {spool_epoch(k->spool), INT64_MAX}});
 }
 
 /* Returns whether the acknowledgement covers an alert that no hint lists as covered, normally by
  * comparing row numbers. If it does not have this stream and epoch, its list of alerts decides.
  * Times are the last resort, for a hint that is truncated or from an older release. */
 static bool covers(const struct standby_global_state *k, const struct snapshot_incident *i,
-                   const struct ack *a, const struct spool *spool, const struct spool_row *row)
+                   const struct ack *a, const struct spool_row *row)
 {
     bool is_listed = ack_lists_alert(a, firing_alert_id(k->site, row->fp));
     bool is_earlier = row->first_seen_mono_ms <= standby_global_mono(k, a->at_wall_ms);
 
     if (!a->bounded || (is_listed && ack_list_snooze(&i->shared.acks) != NULL) ||
-        has_episode_since(&a->firings, k->site, spool, row, row->episode))
+        has_episode_since(k, &a->firings, row, row->episode))
         return true;
     /* An older release lists no episodes, so its list of alerts stands for their firings. */
     is_listed &= !a->lists_episodes;
     if (is_listed && is_earlier)
         return true;
     VEC_EACH (&a->firings.rows, const struct stream_cursor, c) {
-        if (str_eq_c(spool_stream(spool), c->uuid) && c->epoch == spool_epoch(spool))
+        if (str_eq_c(spool_stream(k->spool), c->uuid) && c->epoch == spool_epoch(k->spool))
             return false;
     }
     return is_listed || (is_earlier && !i->lists_coverage);
@@ -426,8 +433,7 @@ static bool covers(const struct standby_global_state *k, const struct snapshot_i
 /* Returns the newest answer that covers the episode, or NULL. */
 static const struct ack *find_covering_ack(const struct standby_global_state *k,
                                            const struct snapshot_incident *i,
-                                           const struct alert *alert, const struct spool *spool,
-                                           const struct spool_row *row)
+                                           const struct alert *alert, const struct spool_row *row)
 {
     /* After a gap in doubt, the same firing may have another startsAt. */
     const struct snapshot_alert *hint =
@@ -437,7 +443,7 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
     const struct ack *newest = NULL;
 
     VEC_EACH (&i->shared.acks, const struct ack, a) {
-        if (!a->revoked && (is_covered || covers(k, i, a, spool, row)) &&
+        if (!a->revoked && (is_covered || covers(k, i, a, row)) &&
             (newest == NULL || ack_cmp(a, newest) > 0))
             newest = a;
     }
@@ -446,12 +452,12 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
 
 /* Older releases and shortened mirrors have no messages, so the time of the step decides. */
 static bool was_named(const struct standby_global_state *k, const struct snapshot_incident *i,
-                      const struct spool *spool, const struct spool_row *row)
+                      const struct spool_row *row)
 {
-    const struct firing firing = {.stream = spool_stream(spool).p,
+    const struct firing firing = {.stream = spool_stream(k->spool).p,
                                   .alert = firing_alert_id(k->site, row->fp),
-                                  .first = {spool_epoch(spool), row->chain.unbroken_episode},
-                                  .last = {spool_epoch(spool), INT64_MAX},
+                                  .first = {spool_epoch(k->spool), row->chain.unbroken_episode},
+                                  .last = {spool_epoch(k->spool), INT64_MAX},
                                   .first_starts_wall_ms = row->chain.unbroken_starts_wall_ms,
                                   .last_starts_wall_ms = row->starts_wall_ms};
 
@@ -465,14 +471,13 @@ static bool was_named(const struct standby_global_state *k, const struct snapsho
 /* Returns whether the firing needs a new run, because no page has named it and the incident is
  * acknowledged or has no step left (M2). */
 static bool is_unpaged_new_alert(const struct standby_global_state *k,
-                                 const struct snapshot_incident *i, const struct spool *spool,
-                                 const struct spool_row *row)
+                                 const struct snapshot_incident *i, const struct spool_row *row)
 {
     bool has_no_run = i->due_mono_ms == TIME_NEVER || i->shared.forced;
 
     VEC_EACH (&i->shared.acks, const struct ack, a)
         has_no_run |= !a->revoked && a->lap >= i->shared.at.lap;
-    return has_no_run && !was_named(k, i, spool, row);
+    return has_no_run && !was_named(k, i, row);
 }
 
 static struct snapshot_key *keys_of(const struct standby_global_state *k, const char *id)
@@ -484,47 +489,25 @@ static struct snapshot_key *keys_of(const struct standby_global_state *k, const 
     return key;
 }
 
-bool standby_global_is_shared(const struct standby_global_state *k, const char *id)
+struct standby_global_summary standby_global_summary(const struct edge *e, const char *id)
 {
-    const struct snapshot_key *key = keys_of(k, id);
-
-    return key != NULL && key->next != NULL;
-}
-
-struct str standby_global_team(const struct standby_global_state *k, const char *id)
-{
-    const struct snapshot_key *first = keys_of(k, id);
+    struct standby_global_summary ret = {
+        .team = STR_EMPTY, .ack_timeout_ms = -1, .step_mono_ms = STANDBY_LONG_AGO};
+    const struct snapshot_key *first = keys_of(edge_standby(e)->global_state, id);
 
     for (const struct snapshot_key *key = first; key != NULL; key = key->next) {
-        if (!str_eq(str_from(key->incident->shared.team_name),
-                    str_from(first->incident->shared.team_name)))
-            return STR_EMPTY;
+        const struct snapshot_incident *i = key->incident;
+        struct str team = str_from(i->shared.team_name);
+
+        ret.is_shared = key != first;
+        ret.team = key == first || str_eq(team, ret.team) ? team : STR_EMPTY;
+        ret.ack_timeout_ms = i->ack_timeout_ms > 0 && ret.ack_timeout_ms > 0
+                                 ? min_i64(i->ack_timeout_ms, ret.ack_timeout_ms)
+                                 : max_i64(i->ack_timeout_ms, ret.ack_timeout_ms);
+        if (i->shared.at.step >= 0)
+            ret.step_mono_ms = max_i64(ret.step_mono_ms, i->step_mono_ms);
     }
-    return first != NULL ? str_from(first->incident->shared.team_name) : STR_EMPTY;
-}
-
-int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id)
-{
-    int64_t shortest_ms = -1;
-
-    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        int64_t ms = key->incident->ack_timeout_ms;
-
-        shortest_ms =
-            ms > 0 && shortest_ms > 0 ? min_i64(ms, shortest_ms) : max_i64(ms, shortest_ms);
-    }
-    return shortest_ms;
-}
-
-int64_t standby_global_last_step_mono(const struct standby_global_state *k, const char *id)
-{
-    int64_t last_ms = STANDBY_LONG_AGO;
-
-    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->incident->shared.at.step >= 0)
-            last_ms = max_i64(last_ms, key->incident->step_mono_ms);
-    }
-    return last_ms;
+    return ret;
 }
 
 bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
@@ -583,7 +566,6 @@ static void find_known(const struct edge *e, const char *id, const struct alert 
                        const struct spool_row *row, struct standby_verdict *v)
 {
     const struct standby_global_state *k = edge_standby(e)->global_state;
-    const struct spool *spool = uplink_spool(edge_uplink(e));
     const struct snapshot_key *key = keys_of(k, id);
     const struct snapshot_alert *only = find_alert(k, row->fp);
     /* An older global node does not report which alerts it has paged for, so do not page. */
@@ -598,20 +580,19 @@ static void find_known(const struct edge *e, const char *id, const struct alert 
 
         if (only != NULL && i != only->incident)
             continue;
-        if (i->shared.forced && covers(k, i, &forced, spool, row)) {
+        if (i->shared.forced && covers(k, i, &forced, row)) {
             is_over = true;
             continue;
         }
-        a = find_covering_ack(k, i, alert, spool, row);
+        a = find_covering_ack(k, i, alert, row);
         v->incident = a == NULL || !is_open ? i->id : v->incident;
         is_open |= a == NULL;
         if (a != NULL) {
             set_answer(e, i, a, v);
         } else if (i->shared.at.step >= 0) {
             v->is_paged = true;
-            due_ms =
-                min_i64(due_ms, is_unpaged_new_alert(k, i, spool, row) ? row->first_seen_mono_ms
-                                                                       : i->due_mono_ms);
+            due_ms = min_i64(due_ms, is_unpaged_new_alert(k, i, row) ? row->first_seen_mono_ms
+                                                                     : i->due_mono_ms);
         }
     }
     if (is_open)
@@ -643,7 +624,6 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
                                 struct standby_verdict *v)
 {
     const struct standby_global_state *k = edge_standby(e)->global_state;
-    const struct spool *spool = uplink_spool(edge_uplink(e));
     const struct snapshot_alert *hint = find_alert(k, row->fp);
     uint64_t alert = firing_alert_id(k->site, row->fp), first;
     const struct snapshot_incident *i = hint != NULL && hint->covered ? hint->incident : NULL;
@@ -660,11 +640,11 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
                 ? row->chain.first_episode
                 : row->chain.unbroken_episode;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
-        if (a->revoked || !(i->resolved ? has_episode_since(&a->firings, k->site, spool, row, first)
+        if (a->revoked || !(i->resolved ? has_episode_since(k, &a->firings, row, first)
                                         : uplink_row_is_delivered(edge_uplink(e), first)))
             continue;
         set_answer(e, i, a, v);
-        if (!has_episode_since(&a->firings, k->site, spool, row, row->chain.steady_episode))
+        if (!has_episode_since(k, &a->firings, row, row->chain.steady_episode))
             v->returned_mono_ms = row->chain.steady_mono_ms;
     }
 }

@@ -36,9 +36,10 @@ struct standby_verdict {
     int64_t returned_mono_ms; /* When a gap after the answer ended, or TIME_NEVER. */
 };
 
-struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now);
+bool standby_global_state_is_stale(const struct edge *e);
+/* Replaces the edge's snapshot, and returns the number of mirrors that it has read. */
+size_t standby_global_state_rebuild(struct edge *e, struct now now);
 void standby_global_state_free(struct standby_global_state *k);
-size_t standby_global_state_size(const struct standby_global_state *k); /* In mirrors. */
 /* Converts a time in the past from the global nodes' wall clock. */
 int64_t standby_global_mono(const struct standby_global_state *k, int64_t wall_ms);
 /* Looks up the firing of a spool row. `contact_mono_ms` is when the site last had a paging node. */
@@ -46,17 +47,16 @@ struct standby_verdict standby_global_verdict(const struct edge *e, const char *
                                               const struct alert *alert,
                                               const struct spool_row *row, int64_t contact_mono_ms);
 
-/* Returns whether several global incidents have this standby ID. */
-bool standby_global_is_shared(const struct standby_global_state *k, const char *id);
-/* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
- * Returns 0 if they have none, and -1 if no global node has reported it. */
-int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id);
-/* Returns the team that owns the global incidents with this standby ID, or "" if it is unknown or
- * they have different owners. The string is borrowed from the snapshot. */
-struct str standby_global_team(const struct standby_global_state *k, const char *id);
-/* Returns when a global node last took a step for an incident with this standby ID, or
- * STANDBY_LONG_AGO if none has. */
-int64_t standby_global_last_step_mono(const struct standby_global_state *k, const char *id);
+/* Describes the global incidents that have one standby ID. */
+struct standby_global_summary {
+    bool is_shared;  /* There are several such incidents. */
+    struct str team; /* Their owner, or "" if it is unknown or they have different owners. */
+    /* Their policies' shortest ack_timeout. 0 if they have none, and -1 if none was reported. */
+    int64_t ack_timeout_ms;
+    int64_t step_mono_ms; /* When a global node last took a step, or STANDBY_LONG_AGO. */
+};
+
+struct standby_global_summary standby_global_summary(const struct edge *e, const char *id);
 /* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
 bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
                                    struct str ack);

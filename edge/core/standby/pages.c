@@ -312,13 +312,12 @@ struct str standby_detail(struct labels labels)
 /* Sets the page's team, severity and detail. The team comes from the global tier if it is known
  * there, and otherwise from the alerts' common labels. The severity comes from the common labels.
  */
-static void set_team_and_severity(const struct standby *s, const struct standby_incident *i,
+static void set_team_and_severity(const struct edge *e, const struct standby_incident *i,
                                   struct labels common, struct notice_page *page, struct arena *a)
 {
     struct str severity = labels_get(common, STR("severity"));
 
-    if (s->global_state != NULL)
-        page->team = arena_str(a, standby_global_team(s->global_state, i->r.id));
+    page->team = arena_str(a, standby_global_summary(e, i->r.id).team);
     if (page->team.n == 0)
         page->team = labels_get(common, STR("team"));
     page->detail = standby_detail(common);
@@ -326,9 +325,8 @@ static void set_team_and_severity(const struct standby *s, const struct standby_
         page->severity = severity;
 }
 
-static const struct notice *notice_of(const struct edge *e, const struct standby *s,
-                                      const struct standby_page *p, int64_t sent_wall_ms,
-                                      struct now now, struct arena *a)
+static const struct notice *notice_of(const struct edge *e, const struct standby_page *p,
+                                      int64_t sent_wall_ms, struct now now, struct arena *a)
 {
     struct notice_page *page = notice_page(e, p, a);
     const struct standby_incident *i = p->incident;
@@ -337,7 +335,7 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     struct notice *n = standby_notice(e, i->r.id, page, v, notice_alerts(e, i, a, v, &left_out), a);
 
     n->truncated_alerts = left_out;
-    set_team_and_severity(s, i, n->common_labels, page, a);
+    set_team_and_severity(e, i, n->common_labels, page, a);
     page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url = standby_link_url(e, p->outgoing.config, p->receiver->name, "incidents",
                                  page->incident, sent_wall_ms, now, a);
@@ -358,7 +356,7 @@ static struct digest_entry digest_entry_of(const struct edge *e, const struct st
         ret.labels = labels_copy(a, alert_labels(first, a));
         ret.annotations = alert_annotations(first, a);
     }
-    set_team_and_severity(edge_standby(e), i, ret.labels, ret.page, a);
+    set_team_and_severity(e, i, ret.labels, ret.page, a);
     /* Incidents that began on standby come first, then first steps, and then critical incidents. */
     ret.rank = 2 * ((p->step == 1) + 2 * !i->seen.has_global_incident) +
                str_eq_c(ret.page->severity, "critical");
@@ -555,7 +553,7 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
         standby_message_record(e, p->incident, message_ref(p, STR_EMPTY, now.wall_ms), NULL, out);
 
     record_try(p, now);
-    return notice_of(e, edge_standby(e), p, sent_wall_ms, now, m->call.arena);
+    return notice_of(e, p, sent_wall_ms, now, m->call.arena);
 }
 
 const struct outbox_kind standby_page_kind = {.component = COMPONENT,

@@ -225,7 +225,7 @@ static void reconcile_due(struct edge *e, struct standby *s, struct now now, str
 
 static bool needs_review(const struct edge *e, const struct standby *s)
 {
-    return s->global_state == NULL || s->mirrors_seen != uplink_mirrors_received(edge_uplink(e)) ||
+    return standby_global_state_is_stale(e) ||
            s->reviewed_high != spool_high(uplink_spool(edge_uplink(e)));
 }
 

@@ -195,9 +195,9 @@ static void forget_global_state(struct standby *s)
 
 /* An incident from an earlier standby period continues its run, unless a global node has taken a
  * step since. The global tier also knows better which of its answers have ended. */
-static void resume(const struct standby *s, struct standby_incident *i, struct now now)
+static void resume(const struct edge *e, struct standby_incident *i, struct now now)
 {
-    int64_t stepped_ms = standby_global_last_step_mono(s->global_state, i->r.id);
+    int64_t stepped_ms = standby_global_summary(e, i->r.id).step_mono_ms;
 
     if (i->r.steps > 0 && stepped_ms > i->step_mono_ms)
         standby_begin_generation(i, stepped_ms, now);
@@ -214,8 +214,7 @@ static void enter_standby(struct edge *e, struct standby *s, struct now now, str
     struct standby_incident *i;
 
     forget_global_state(s);
-    s->global_state = standby_global_state_new(e, now);
-    s->mirrors_seen = uplink_mirrors_received(edge_uplink(e));
+    (void)standby_global_state_rebuild(e, now);
     s->begun_mono_ms = now.mono_ms;
     s->sync_requests = 0;
     s->had_peers = false;
@@ -224,7 +223,7 @@ static void enter_standby(struct edge *e, struct standby *s, struct now now, str
     s->acks_end_mono_ms = s->review_mono_ms = now.mono_ms;
     s->count.begun++;
     TAILQ_FOREACH (i, &s->incidents, link)
-        resume(s, i, now);
+        resume(e, i, now);
     s->handback_mono_ms = 0;
     OUT_LOG(out, LOG_WARN, COMPONENT,
             "entering standby because no global node can page for this site; escalating according "

@@ -170,7 +170,6 @@ struct standby {
     int64_t handback_mono_ms;
     /* Snapshot of the global tier's state, or NULL if no incident needs it. */
     struct standby_global_state *global_state;
-    uint64_t mirrors_seen; /* The value of uplink_mirrors_received for that snapshot. */
     /* Hash table of the firing alerts that the full spool has rejected. It is kept for as long as
      * `global_state`. */
     struct standby_overflow *overflow;
