@@ -50,13 +50,10 @@ static void begin_message(const struct edge *e, struct json_writer *w, struct bu
 
 static void send_signed(struct edge *e, struct str peer, struct str text, bool allow_packet)
 {
-    char signature[STANDBY_SIGNATURE_N + 1];
     struct buf b CLEARED = BUF_EMPTY;
 
-    standby_sign(edge_standby(e), text, signature);
-    buf_add_str(&b, str_from(signature));
-    buf_add_str(&b, text);
-    (void)gossip_parts_send_to(e, peer, STR(PART_PEER_MIRRORS), buf_str(&b), allow_packet);
+    text = standby_signed_message(edge_standby(e), text, &b);
+    (void)gossip_parts_send_to(e, peer, STR(PART_PEER_MIRRORS), text, allow_packet);
 }
 
 /* ---- requests ---- */

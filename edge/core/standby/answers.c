@@ -50,7 +50,7 @@ void standby_answer_record(const struct edge *e, struct standby_incident *i,
     const struct ack *snooze;
 
     i->r.ack = *ack;
-    i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - ack->at_wall_ms, 0);
+    i->ack_mono_ms = mono_of(ack->at_wall_ms, now);
     memcpy(a.id, ack->id, sizeof(a.id));
     add_fact(i, &a, i->ack_mono_ms, now);
     /* The record has only one acknowledgement, so a plain one inherits the end of the snooze,

@@ -219,9 +219,8 @@ bool standby_followups_restore(struct standby *s, const struct row_op *row, stru
             standby_add_incident(s, str_from(r.incident), str_from(r.title));
 
         i->flapping |= r.flapping;
-        p = add_page(&s->followups, i, &r, now.mono_ms - max_i64(now.wall_ms - r.at_wall_ms, 0),
-                     NULL);
-        p->resolved_mono_ms = now.mono_ms - max_i64(now.wall_ms - r.resolved_wall_ms, 0);
+        p = add_page(&s->followups, i, &r, mono_of(r.at_wall_ms, now), NULL);
+        p->resolved_mono_ms = mono_of(r.resolved_wall_ms, now);
         JSON_EACH (alerts, it) {
             if (p->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
                 str_to_hex_u64(json_str(it.o), &p->alerts[p->alerts_n]))

@@ -51,19 +51,14 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
 static const struct receiver_integration *integration_of(const struct edge *e,
                                                          const struct followup_message *p)
 {
-    char name[sizeof(p->r.integration)];
+    char entry[sizeof(p->r.receiver) + sizeof(p->r.integration)];
     const struct standby_config *c = &edge_config(e)->federation->standby;
 
+    (void)snprintf(entry, sizeof(entry), "%s/%s", p->r.receiver, p->r.integration);
     for (size_t n = 0; n < c->steps_n; n++) {
         for (size_t k = 0; k < c->steps[n].notify_n; k++) {
-            const struct receiver *r = c->steps[n].notify[k];
-
-            for (size_t x = 0; str_eq_c(r->name, p->r.receiver) && x < r->n; x++) {
-                (void)snprintf(name, sizeof(name), "%s[%zu]", r->v[x].integration->name,
-                               r->v[x].index);
-                if (str_eq_c(str_from(name), p->r.integration))
-                    return &r->v[x];
-            }
+            if (str_eq_c(c->steps[n].notify[k]->name, p->r.receiver))
+                return entry_integration(str_from(entry), c->steps[n].notify[k]);
         }
     }
     return NULL;

@@ -182,8 +182,7 @@ static void add_alert(struct standby_global_state *k, const struct json_view *o,
 
 int64_t standby_global_mono(const struct standby_global_state *k, int64_t wall_ms)
 {
-    return k->now.mono_ms -
-           max_i64(k->now.wall_ms - (standby_clamp_time(wall_ms) - k->ahead_ms), 0);
+    return mono_of(standby_clamp_time(wall_ms) - k->ahead_ms, k->now);
 }
 
 /* Reads the timing from the hint of a mirror that is about to be merged, unless its step is older.

@@ -66,22 +66,11 @@ static size_t write_pending_records(struct standby *s, struct now now, struct js
     return n;
 }
 
-static void send_signed(struct edge *e, const struct standby *s, struct str text)
-{
-    char signature[STANDBY_SIGNATURE_N + 1] = "";
-    struct buf b CLEARED = BUF_EMPTY;
-
-    if (s->key[0] != '\0')
-        standby_sign(s, text, signature);
-    buf_add_str(&b, str_from(signature));
-    buf_add_str(&b, text);
-    gossip_parts_send_to_all(e, STR(PART_STANDBY), buf_str(&b));
-}
-
 int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
 {
     struct json_writer w;
     struct buf b CLEARED = BUF_EMPTY;
+    struct buf message CLEARED = BUF_EMPTY;
     size_t n, deferrals;
     struct edge_duty *d = uplink_duty(edge_uplink(e));
     bool asks, pause = d->asks_pause;
@@ -106,7 +95,8 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     json_close_array(&w);
     deferrals = standby_write_deferrals(s, now, &w);
     if (n > 0 || deferrals > 0 || asks || pause)
-        send_signed(e, s, json_end(&w));
+        gossip_parts_send_to_all(e, STR(PART_STANDBY),
+                                 standby_signed_message(s, json_end(&w), &message));
     s->gossip_pending = n > RECORDS_PER_MESSAGE_MAX || deferrals > RECORDS_PER_MESSAGE_MAX;
     s->resend_mono_ms = n > 0 || deferrals > 0 || asks ? now.mono_ms + RESEND_MS : TIME_NEVER;
     return s->gossip_pending ? now.mono_ms : s->resend_mono_ms;

@@ -127,13 +127,6 @@ void standby_incident_changed(struct standby *s, struct standby_incident *i, str
 
 /* ---- merging ---- */
 
-/* Converts a wall time to monotonic time. The result is never in the future, even if the stored
- * time is. */
-static int64_t mono_of(int64_t wall_ms, struct now now)
-{
-    return now.mono_ms - max_i64(now.wall_ms - wall_ms, 0);
-}
-
 /* Returns whether both records describe the same step. Their generations can differ, because
  * adopt_step keeps the higher one. */
 static bool is_same_step(const struct standby_record *r, int64_t step_ms,
@@ -248,13 +241,12 @@ static bool merge_facts(struct standby *s, struct standby_incident *i, struct js
                         struct now now)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
-    struct str text = str_from(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
     bool has_ended = ack->timeout_ms > 0 && ack->at_wall_ms + ack->timeout_ms <= now.wall_ms;
     bool is_current = strcmp(ack->id, i->r.ack.id) == 0, changed = false;
     struct message_facts messages = {0};
     const struct json_view *record;
 
-    if (json_view_parse_object(text, scratch, &record, NULL) < 0)
+    if (json_view_parse_object(json_plain_text(o), scratch, &record, NULL) < 0)
         return false;
     if (is_stored)
         standby_firings_restore(i, record, now);

@@ -94,6 +94,17 @@ void standby_sign(const struct standby *s, struct str text, char ret[STANDBY_SIG
     hex_text(mac, sizeof(mac), ret);
 }
 
+struct str standby_signed_message(const struct standby *s, struct str text, struct buf *b)
+{
+    char signature[STANDBY_SIGNATURE_N + 1] = "";
+
+    if (s->key[0] != '\0')
+        standby_sign(s, text, signature);
+    buf_add_str(b, str_from(signature));
+    buf_add_str(b, text);
+    return buf_str(b);
+}
+
 bool standby_signature_is_valid(const struct standby *s, struct str text, struct str signature)
 {
     char want[STANDBY_SIGNATURE_N + 1];

@@ -6,7 +6,7 @@
  * who can reach the cluster port could forge an acknowledgement. */
 #pragma once
 
-#include "common/base/str.h"
+#include "common/base/buf.h"
 
 struct json_view;
 struct out;
@@ -23,4 +23,6 @@ void standby_update_key(struct standby *s, const struct json_view *response, str
  * neither. */
 bool standby_restore_key(struct standby *s, const struct row_op *row);
 void standby_sign(const struct standby *s, struct str text, char ret[STANDBY_SIGNATURE_N + 1]);
+/* Writes the signature, if there is a site key, and then the text to `b`. Returns its contents. */
+struct str standby_signed_message(const struct standby *s, struct str text, struct buf *b);
 bool standby_signature_is_valid(const struct standby *s, struct str text, struct str signature);

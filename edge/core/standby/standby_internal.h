@@ -202,6 +202,12 @@ struct standby {
     } count;
 };
 
+/* Converts a wall time to monotonic time. The result is never in the future. */
+static inline int64_t mono_of(int64_t wall_ms, struct now now)
+{
+    return now.mono_ms - max_i64(now.wall_ms - wall_ms, 0);
+}
+
 /* Returns the incident ID that users see. This is the global tier's ID if the incident has one, and
  * otherwise the standby ID. */
 static inline const char *standby_display_id(const struct standby_incident *i)
