@@ -203,7 +203,7 @@ void standby_followups_track(struct edge *e, struct standby_incident *i, const s
     tracked_page_store(p, out);
 }
 
-bool standby_followups_restore(struct standby *s, const struct row_op *row, struct now now)
+void standby_followups_restore(struct standby *s, const struct row_op *row, struct now now)
 {
     struct json_object *o = NULL, *alerts = NULL;
     struct tracked_page_row r = {0};
@@ -228,7 +228,6 @@ bool standby_followups_restore(struct standby *s, const struct row_op *row, stru
         }
     }
     json_object_put(o);
-    return ok;
 }
 
 static void yield_receiver(struct edge *e, struct standby_incident *i, const struct receiver *r,

@@ -29,7 +29,7 @@ struct standby_followups {
 
 extern const struct outbox_kind standby_followup_kind;
 
-bool standby_followups_restore(struct standby *s, const struct row_op *row, struct now now);
+void standby_followups_restore(struct standby *s, const struct row_op *row, struct now now);
 /* Makes a new page continue an earlier page of the incident, if the service is still escalating
  * that page. In that case, fills in `key`, `address` and `repeats_open` in *ret (see
  * global/core/paging/open_service_pages.h). */

@@ -82,11 +82,11 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
 
 /* Cancels and frees a page. If the page may already have been delivered, its receiver still gets
  * follow-ups. */
-static void cancel_page(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
+static void cancel_page(struct edge *e, struct standby_page *p, struct out *out)
 {
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
         standby_followups_track(e, p->incident, p->receiver, &p->outgoing, p->sent_at, out);
-    free_page(s, p, out);
+    free_page(edge_standby(e), p, out);
 }
 
 static bool is_in_digest(const struct standby_page *p)
@@ -95,8 +95,8 @@ static bool is_in_digest(const struct standby_page *p)
                                              : p->was_held && p->outgoing.attempt.tries == 0;
 }
 
-void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                        enum standby_pages which, struct out *out)
+void standby_drop_pages(struct edge *e, struct standby_incident *i, enum standby_pages which,
+                        struct out *out)
 {
     struct standby_page *p, *next;
 
@@ -104,7 +104,7 @@ void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incide
         if (which == PAGES_ALL || (which == PAGES_UNSENT && !outbox_is_in_flight(&p->outgoing)) ||
             (which == PAGES_SUPERSEDED && !is_in_digest(p)) ||
             (which == PAGES_OF_STEP && p->step == i->r.steps))
-            cancel_page(e, s, p, out);
+            cancel_page(e, p, out);
     }
 }
 
@@ -149,15 +149,15 @@ enum digest_group standby_digest_group(const struct edge_config *c, struct str r
 }
 
 /* Drops the unsent pages of earlier steps that a new page to the same receiver replaces. */
-static void drop_replaced(struct edge *e, struct standby *s, struct standby_incident *i,
-                          const struct receiver *r, struct out *out)
+static void drop_replaced(struct edge *e, struct standby_incident *i, const struct receiver *r,
+                          struct out *out)
 {
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
         if (p->step != i->r.steps && str_eq(p->receiver->name, r->name) &&
             !outbox_is_in_flight(&p->outgoing))
-            cancel_page(e, s, p, out);
+            cancel_page(e, p, out);
     }
 }
 
@@ -191,7 +191,7 @@ void standby_page_all(struct edge *e, struct standby_incident *i, const char *du
         const struct receiver *r = step->notify[k];
         struct mark *m = mark_of(i, i->r.steps, r);
 
-        drop_replaced(e, edge_standby(e), i, r, out);
+        drop_replaced(e, i, r, out);
         for (size_t n = 0; n < r->n; n++) {
             struct standby_page *p = make_page(e, edge_standby(e), i, r, n, now, out);
 
@@ -529,7 +529,7 @@ static void on_retrying(void *e, struct outbox_message *m, struct out *out)
     if (edge_standby(e)->on)
         return;
     standby_reconcile_soon(edge_standby(e), page_of(m)->incident, (struct now){0});
-    cancel_page(e, edge_standby(e), page_of(m), out);
+    cancel_page(e, page_of(m), out);
 }
 
 /* If all alerts have resolved since the last review, the page waits for the next review, which

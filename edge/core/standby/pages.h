@@ -26,8 +26,8 @@ enum standby_pages {
     PAGES_OF_STEP     /* The pages of the last step. */
 };
 /* Cancels pending pages. `out` is NULL at shutdown and while restoring from the database. */
-void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
-                        enum standby_pages which, struct out *out);
+void standby_drop_pages(struct edge *e, struct standby_incident *i, enum standby_pages which,
+                        struct out *out);
 bool standby_step_has_pages(const struct standby_incident *i);
 bool standby_receiver_has_page(const struct standby_incident *i, const char *receiver);
 /* Returns with which other messages the messages to this integration are combined. */

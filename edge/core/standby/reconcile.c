@@ -114,7 +114,7 @@ static void take_step(struct edge *e, struct standby_incident *i, const struct n
     const char *duplicate_cause = duplicate_cause_of(e, s, i);
 
     record(i, &facts, now);
-    standby_drop_pages(e, s, i, PAGES_SUPERSEDED, out);
+    standby_drop_pages(e, i, PAGES_SUPERSEDED, out);
     standby_export_step(e, i, now);
     s->count.steps++;
     send_step(e, i, duplicate_cause, now, out);

@@ -8,7 +8,6 @@
 #include "edge/core/standby/page_log.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
-#include "edge/core/standby/site_key_and_settings.h"
 #include "edge/core/standby/standby_internal.h"
 
 #include <limits.h>
@@ -210,11 +209,11 @@ bool standby_merge_step_and_answer(struct edge *e, struct standby_incident *i,
         return false;
     s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
     if (acked || covers)
-        standby_drop_pages(e, s, i, PAGES_ALL, out);
+        standby_drop_pages(e, i, PAGES_ALL, out);
     else if (later)
-        standby_drop_pages(e, s, i, PAGES_SUPERSEDED, out);
+        standby_drop_pages(e, i, PAGES_SUPERSEDED, out);
     else
-        standby_drop_pages(e, s, i, PAGES_OF_STEP, out);
+        standby_drop_pages(e, i, PAGES_OF_STEP, out);
     if (later)
         adopt_step(i, r, step_ms, now);
     i->r.paged |= paged;
@@ -299,13 +298,12 @@ struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bo
     return i;
 }
 
-void standby_restore_record(struct edge *e, struct standby *s, const struct row_op *row,
-                            struct now now)
+void standby_restore_record(struct edge *e, const struct row_op *row, struct now now)
 {
     struct json_object *o = NULL;
     struct standby_incident *i;
 
-    if (standby_restore_key(s, row) || json_parse_object(row->value, &o, NULL) < 0)
+    if (json_parse_object(row->value, &o, NULL) < 0)
         return;
     i = standby_merge(e, o, true, now, NULL);
     if (i != NULL) {

@@ -26,8 +26,7 @@ bool standby_step_follows(const struct edge *e, const struct standby_incident *i
 bool standby_step_follows_answer(const struct standby_incident *i);
 
 /* Restores a database row of kind EDGE_ROW_STANDBY, before standby_start is called. */
-void standby_restore_record(struct edge *e, struct standby *s, const struct row_op *row,
-                            struct now now);
+void standby_restore_record(struct edge *e, const struct row_op *row, struct now now);
 
 /* Writes the incident's record for another node. It includes the age of each event, so that the
  * reader can convert the times to its own clock. `with_pages` adds the page log, which only global

@@ -127,7 +127,7 @@ struct standby_incident *standby_add_incident(struct standby *s, struct str id, 
 static void drop_incident(struct edge *e, struct standby *s, struct standby_incident *i,
                           struct out *out)
 {
-    standby_drop_pages(e, s, i, PAGES_ALL, out);
+    standby_drop_pages(e, i, PAGES_ALL, out);
     if (out != NULL)
         out_delete(out, EDGE_ROW_STANDBY, str_from(i->r.id));
     HASH_DELETE(hh, s->by_id, i);
@@ -239,7 +239,7 @@ static void leave_standby(struct edge *e, struct standby *s, struct now now, str
 
     s->ended_mono_ms = now.mono_ms;
     TAILQ_FOREACH (i, &s->incidents, link)
-        standby_drop_pages(e, s, i, PAGES_UNSENT, out);
+        standby_drop_pages(e, i, PAGES_UNSENT, out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "leaving standby; this edge has stopped escalating incidents",
             KV("site", edge_config(e)->federation->site),
             KV("incidents", (uint64_t)HASH_COUNT(s->by_id)));
@@ -281,11 +281,11 @@ void standby_update_duty(struct edge *e, const struct standby *s)
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
 {
     if (row->kind == EDGE_ROW_FOLLOWUP)
-        (void)standby_followups_restore(s, row, now);
+        standby_followups_restore(s, row, now);
     else if (row->kind == EDGE_ROW_OUTAGE)
         (void)outages_restore(s->pages.attempts.outages, row, now);
-    else
-        standby_restore_record(e, s, row, now);
+    else if (!standby_restore_key(s, row))
+        standby_restore_record(e, row, now);
     spool_set_reopen_window(uplink_spool(edge_uplink(e)), s->reopen_ms);
 }
 

@@ -42,7 +42,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->seen.pageable = 0;
-    standby_drop_pages(e, s, i, PAGES_ALL, out);
+    standby_drop_pages(e, i, PAGES_ALL, out);
     standby_incident_changed(s, i, out);
     OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
             KV("incident", standby_display_id(i)), KV("user", a->user));
@@ -144,10 +144,10 @@ enum standby_answer_status standby_action_check(const struct edge *e,
     return m == NULL && a->message.sent_wall_ms != 0 ? STANDBY_ANSWER_UNKNOWN : STANDBY_ANSWER_OK;
 }
 
-void standby_action_apply(struct edge *e, struct standby *s, struct standby_incident *i,
+void standby_action_apply(struct edge *e, struct standby_incident *i,
                           const struct standby_action *a, struct now now, struct out *out)
 {
-    a->verb->apply(e, s, i, a, now, out);
+    a->verb->apply(e, edge_standby(e), i, a, now, out);
 }
 
 bool standby_actions_are_effective(const struct edge *e)

@@ -72,7 +72,7 @@ static void apply_to_all(struct edge *e, const struct engine_request *r,
 
     json_key_array(w, "incidents");
     for (size_t n = 0; n < found->n; n++) {
-        standby_action_apply(e, edge_standby(e), found->v[n], action, now, out);
+        standby_action_apply(e, found->v[n], action, now, out);
         json_open_object(w);
         JSON_PUT(w, KV("id", standby_display_id(found->v[n])),
                  KV("status", standby_actions_are_effective(e) ? 200 : 202));
@@ -183,7 +183,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
         resolved += status == STANDBY_ANSWER_ENDED;
         unknown += status == STANDBY_ANSWER_UNKNOWN;
         if (status == STANDBY_ANSWER_OK && strcmp(standby_incident_state(i), "acknowledged") != 0) {
-            standby_action_apply(e, edge_standby(e), i, &action, now, out);
+            standby_action_apply(e, i, &action, now, out);
             acknowledged++;
         }
         txn = i->txn > txn ? i->txn : txn;

@@ -484,7 +484,7 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
 
 /* ---- dispatching requests ---- */
 
-static void handle_action(struct edge *e, struct standby *s, struct standby_incident *i,
+static void handle_action(struct edge *e, struct standby_incident *i,
                           const struct standby_verb *verb, const struct engine_request *r,
                           struct now now, struct out *out)
 {
@@ -504,7 +504,7 @@ static void handle_action(struct edge *e, struct standby *s, struct standby_inci
                         "recent notification, or log in");
         break;
     case STANDBY_ANSWER_OK:
-        standby_action_apply(e, s, i, &action, now, out);
+        standby_action_apply(e, i, &action, now, out);
         standby_action_reply(e, r, i->txn, standby_action_result(e), out);
         break;
     }
@@ -539,6 +539,6 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
     else if (get)
         show_incident(e, s, i, r, now, out);
     else
-        handle_action(e, s, i, action, r, now, out);
+        handle_action(e, i, action, r, now, out);
     return true;
 }
