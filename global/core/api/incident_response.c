@@ -298,7 +298,8 @@ static void responders_view(struct json_writer *w, const struct incident *i)
 static void targets_put(struct json_writer *w, const char *key, const struct global *g,
                         const struct incident *i, const struct position *at)
 {
-    struct contacts all CLEARED_CONTACTS = decision_recipients(g, i, at);
+    struct contacts all CLEARED_CONTACTS =
+        decide_recipients(DECISION_INPUT(g, i, INPUT_POLICY), at);
 
     json_key_array(w, key);
     VEC_EACH (&all, const struct contact, c) {
@@ -317,7 +318,7 @@ static void targets_put(struct json_writer *w, const char *key, const struct glo
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct decision d = decision_of(g, i);
-    struct position restart = decision_restart(g, i, "");
+    struct position restart = decide_restart(DECISION_INPUT(g, i, INPUT_POLICY), "");
 
     if (!i->resolved && d.next.exists)
         targets_put(w, "next", g, i, &d.next.at);

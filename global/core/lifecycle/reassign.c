@@ -114,7 +114,6 @@ void owner_reassign_to_user(struct global *g, struct incident *i, struct str use
 void owner_review(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
-    struct gathered of;
 
     if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
         node_modules(g)->owners->agreed != node_config(g)->ownership_hash ||
@@ -130,7 +129,7 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
     node_modules(g)->lifecycle->counts.owners_changed++;
     /* The assignee stays if only the configuration has moved the incident. */
     set_owner(g, i, owner->name, str_from(i->owner.user), 0, out);
-    if (decide_new_team_restarts(decision_input(&of, g, i, INPUT_POLICY)))
+    if (decide_new_team_restarts(DECISION_INPUT(g, i, INPUT_POLICY)))
         incident_reset_position(g, i, false, out);
 }
 

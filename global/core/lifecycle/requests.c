@@ -21,13 +21,14 @@
 static struct planned_pages policy_pages(const struct global *g, const struct incident *i,
                                          struct position at, struct arena *a)
 {
-    struct planned_pages pages = targets_plan(decision_recipients(g, i, &at), a);
+    const struct decide_input *in = DECISION_INPUT(g, i, INPUT_POLICY);
+    struct planned_pages pages = targets_plan(decide_recipients(in, &at), a);
 
     for (int pass = 0; pass < 2 && pages.n == 0; pass++) {
         at = pass == 0 ? (struct position){.lap = at.lap, .phase = at.phase, .step = at.step}
                        : (struct position){.lap = at.lap, .phase = 1};
         for (; pages.n == 0 && (size_t)at.step < phase_policy(g, i, at.phase)->steps_n; at.step++)
-            pages = targets_plan(decision_recipients(g, i, &at), a);
+            pages = targets_plan(decide_recipients(in, &at), a);
     }
     return pages;
 }
@@ -43,20 +44,19 @@ static bool escalation_restarts(const struct global *g, const struct incident *i
 static struct planned_pages first_pages(const struct global *g, const struct incident *i,
                                         const struct incident_action *d, struct arena *a)
 {
+    const struct decide_input *in = DECISION_INPUT(g, i, INPUT_POLICY);
     struct incident copy = *i;
-    struct gathered of;
-    struct next_step next = decision_successor(g, i);
+    struct next_step next = decide_successor(in);
 
     if (action_is(d, ACTION_ESCALATED)) {
         if ((d->urgent && i->low_urgency_step) || escalation_restarts(g, i))
-            next.at = decision_restart(g, i, d->by);
+            next.at = decide_restart(in, d->by);
         else if (!next.exists)
             next.at = (struct position){.phase = 1};
         return policy_pages(g, i, next.at, a);
     }
     if (action_is(d, ACTION_RESPONDER) || action_target(d) != NAMES_TEAM)
-        return targets_plan(decide_request_recipients(decision_input(&of, g, i, INPUT_POLICY), d),
-                            a);
+        return targets_plan(decide_request_recipients(in, d), a);
     copy.team = global_config_find_team(node_config(g), str_from(d->name));
     return policy_pages(g, &copy, (struct position){.lap = i->at.lap + 1}, a);
 }

@@ -252,52 +252,12 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
 
 struct decision decision_of(const struct global *g, const struct incident *i)
 {
-    struct gathered of;
-
-    return decide(decision_input(&of, g, i, INPUT_WAKE_UP));
+    return decide(DECISION_INPUT(g, i, INPUT_WAKE_UP));
 }
 
 struct next_step decision_successor(const struct global *g, const struct incident *i)
 {
-    struct gathered of;
-
-    return decide_successor(decision_input(&of, g, i, INPUT_POLICY));
-}
-
-struct position decision_restart(const struct global *g, const struct incident *i, const char *skip)
-{
-    struct gathered of;
-
-    return decide_restart(decision_input(&of, g, i, INPUT_POLICY), skip);
-}
-
-struct contacts decision_recipients(const struct global *g, const struct incident *i,
-                                    const struct position *at)
-{
-    struct gathered of;
-
-    return decide_recipients(decision_input(&of, g, i, INPUT_POLICY), at);
-}
-
-bool decision_policy_includes(const struct global *g, const struct incident *i, const char *target)
-{
-    struct gathered of;
-
-    return decide_policy_includes(decision_input(&of, g, i, INPUT_POLICY), target);
-}
-
-bool decision_step_was_running(const struct global *g, const struct incident *i, int64_t mono_ms)
-{
-    struct gathered of;
-
-    return decide_step_was_running(decision_input(&of, g, i, INPUT_POLICY), mono_ms);
-}
-
-bool decision_owes_reopening(const struct global *g, const struct incident *i)
-{
-    struct gathered of;
-
-    return decide_owes_reopening(decision_input(&of, g, i, INPUT_POLICY));
+    return decide_successor(DECISION_INPUT(g, i, INPUT_POLICY));
 }
 
 bool decision_owes_page(const struct global *g, const struct incident *i,

@@ -23,17 +23,12 @@ enum input_scope {
 
 const struct decide_input *decision_input(struct gathered *ret, const struct global *g,
                                           const struct incident *i, enum input_scope scope);
+/* Gathers an input that is valid until the end of the enclosing block. */
+#define DECISION_INPUT(g, i, scope) decision_input(&(struct gathered){0}, g, i, scope)
 
 /* These functions gather the input for the decide_* function of the same name. */
 struct decision decision_of(const struct global *g, const struct incident *i);
 struct next_step decision_successor(const struct global *g, const struct incident *i);
-struct position decision_restart(const struct global *g, const struct incident *i,
-                                 const char *skip);
-struct contacts decision_recipients(const struct global *g, const struct incident *i,
-                                    const struct position *at);
-bool decision_policy_includes(const struct global *g, const struct incident *i, const char *target);
-bool decision_step_was_running(const struct global *g, const struct incident *i, int64_t mono_ms);
-bool decision_owes_reopening(const struct global *g, const struct incident *i);
 bool decision_owes_page(const struct global *g, const struct incident *i,
                         const struct reason *reason);
 

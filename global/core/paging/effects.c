@@ -82,11 +82,10 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
 {
     const struct ack *a = ack_find(i, id);
     struct new_facts facts CLEARED_FACTS = {.n = 0};
-    struct gathered of;
 
     if (a == NULL || a->revoked)
         return;
-    facts = decide_lost_answer(decision_input(&of, g, i, INPUT_POLICY), a);
+    facts = decide_lost_answer(DECISION_INPUT(g, i, INPUT_POLICY), a);
     (void)incident_record(g, i, &facts, out);
     ack_coverage_review(g, i);
     incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),

@@ -168,16 +168,14 @@ void sent_pages_keep_later(struct global *g, struct incident *i, const struct in
 /* No event reports that this node has caught up with an edge, so the caller must check again. */
 static bool reopen_notice_may_send(struct global *g, struct incident *i, const struct sent_page *p)
 {
-    struct gathered of;
-
     if (!incident_is_known_to_fire(g, i))
         return false;
     if (pager_role(g, i) == PAGER_SELF && cause_interrupts(decision_of(g, i).next.cause) &&
-        decision_owes_reopening(g, i)) {
+        decide_owes_reopening(DECISION_INPUT(g, i, INPUT_POLICY))) {
         reconcile_schedule(g, i);
         return false;
     }
-    return decide_followup(decision_input(&of, g, i, INPUT_FOLLOWUPS), p).event == NOTICE_REOPENED;
+    return decide_followup(DECISION_INPUT(g, i, INPUT_FOLLOWUPS), p).event == NOTICE_REOPENED;
 }
 
 static bool was_paged_by_this_node(const struct global *g, const struct sent_page *p)
@@ -356,14 +354,14 @@ static void withdraw(struct global *g, struct followup_message *m, enum notice_e
 
 void followups_review(struct global *g, struct incident *i, struct out *out)
 {
-    struct gathered of;
+    const struct decide_input *in;
 
     if (!node_context(g)->started || i->paged.n == 0 || i->history_only)
         return;
-    (void)decision_input(&of, g, i, INPUT_FOLLOWUPS);
+    in = DECISION_INPUT(g, i, INPUT_FOLLOWUPS);
     VEC_EACH (&i->paged, struct sent_page *, it) {
         struct sent_page *p = *it;
-        struct followup o = decide_followup(&of.in, p);
+        struct followup o = decide_followup(in, p);
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* Wait for the response before changing this follow-up. */
@@ -373,7 +371,7 @@ void followups_review(struct global *g, struct incident *i, struct out *out)
               (o.due_mono_ms < p->message->due_mono_ms ||
                (o.event == NOTICE_RESOLVED && o.due_mono_ms != p->message->due_mono_ms))))) {
             withdraw(g, p->message, o.event, out);
-            o = decide_followup(&of.in, p);
+            o = decide_followup(in, p);
         }
         if (o.event == NOTICE_PAGE || p->message != NULL)
             continue;

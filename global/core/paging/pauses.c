@@ -77,6 +77,7 @@ void pauses_observe(const struct global *g, struct incident *i)
     if (since_ms != 0 &&
         (now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) ||
          (i->claim != CLAIM_OTHER && named_all_are_new(g, i))) &&
-        decision_step_was_running(g, i, since_ms) && run_assignment(&i->facts) == NULL)
+        decide_step_was_running(DECISION_INPUT(g, i, INPUT_POLICY), since_ms) &&
+        run_assignment(&i->facts) == NULL)
         i->resumed_mono_ms = now_ms;
 }

@@ -55,8 +55,7 @@ bool incident_retries_expired(const struct global *g, const struct incident *i)
 static int64_t takeover_mono(const struct global *g, const struct incident *i, int64_t due,
                              struct str winner)
 {
-    struct gathered of;
-    const struct decide_input *in = decision_input(&of, g, i, INPUT_WAKE_UP);
+    const struct decide_input *in = DECISION_INPUT(g, i, INPUT_WAKE_UP);
 
     if (i->at.step >= 0)
         due = max_i64(
@@ -183,10 +182,9 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
 static bool end_expired_answers(struct global *g, struct incident *i, struct out *out)
 {
     struct new_facts facts CLEARED_FACTS = {.n = 0};
-    struct gathered of;
 
     if (incident_has_ack(i))
-        facts = decide_facts(decision_input(&of, g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP);
+        facts = decide_facts(DECISION_INPUT(g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP);
     return incident_record(g, i, &facts, out);
 }
 
@@ -242,13 +240,12 @@ void reconcile_wake_up(struct global *g, struct incident *i, struct out *out)
     enum pager who = escalate_pager(g, i, &winner);
     struct new_facts facts CLEARED_FACTS = {.n = 0};
     struct next_step next;
-    struct gathered of;
 
     if (!may_claim(g, i, who, winner, &next, out))
         return;
     i->step_doubt = doubt_of_next_step(g, i, who == PAGER_OTHER);
     i->claim = CLAIM_HERE;
-    facts = decide_step(decision_input(&of, g, i, INPUT_WAKE_UP), &next);
+    facts = decide_step(DECISION_INPUT(g, i, INPUT_WAKE_UP), &next);
     (void)incident_record(g, i, &facts, out);
 }
 
@@ -309,9 +306,8 @@ void reconcile_facts(struct global *g, struct incident *i, unsigned rules, struc
 
     i->left_since_mono_ms = 0;
     for (;;) {
-        struct gathered of;
         struct new_facts facts CLEARED_FACTS =
-            decide_facts(decision_input(&of, g, i, INPUT_PAGES), rules);
+            decide_facts(DECISION_INPUT(g, i, INPUT_PAGES), rules);
 
         if (facts.n == 0)
             return;
@@ -325,14 +321,13 @@ static void announce_requests(struct global *g, struct incident *i, struct out *
 {
     VEC_EACH (&i->actions, const struct incident_action, d) {
         struct new_facts facts CLEARED_FACTS = {.n = 0};
-        struct gathered of;
 
         if (d->paged || d->announced || !request_waits(&i->facts, d))
             continue;
         if (d->received_mono_ms + TAKEOVER_MS > node_now(g).mono_ms)
             review_at(g, i, d->received_mono_ms + TAKEOVER_MS);
         else
-            facts = decide_announcement(decision_input(&of, g, i, INPUT_POLICY), d);
+            facts = decide_announcement(DECISION_INPUT(g, i, INPUT_POLICY), d);
         (void)incident_record(g, i, &facts, out);
     }
 }

@@ -60,7 +60,8 @@ static struct forecast *forecast_new(const struct global *g, const struct incide
             assume_delivered(f, m);
         }
     }
-    if (i->suppressed_mono_ms != 0 && decision_step_was_running(g, i, i->suppressed_mono_ms))
+    if (i->suppressed_mono_ms != 0 &&
+        decide_step_was_running(DECISION_INPUT(g, i, INPUT_POLICY), i->suppressed_mono_ms))
         f->copy.resumed_mono_ms = node_now(g).mono_ms;
     return f;
 }
@@ -94,12 +95,11 @@ static void advance(struct forecast *f)
     struct incident *i = &f->copy;
     struct decision d = decision_of(f->g, i);
     int64_t acks_end = min_i64(d.answers_expire_ms, d.answers_outlived_ms);
-    struct gathered of;
 
     wait_for_step(f, acks_end);
     if (acks_end > node_now(f->g).mono_ms)
         return;
-    record(f, decide_facts(decision_input(&of, f->g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP));
+    record(f, decide_facts(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP));
     wait_for_step(f, TIME_NEVER);
 }
 
@@ -141,10 +141,9 @@ static void add_step(struct json_writer *w, const struct forecast *f)
 static void take_step(struct json_writer *w, struct forecast *f)
 {
     struct incident *i = &f->copy;
-    struct gathered of;
 
     facts_cancel_pending_pages(&i->facts);
-    record(f, decide_step(decision_input(&of, f->g, i, INPUT_WAKE_UP), &f->next));
+    record(f, decide_step(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), &f->next));
     i->step_mono_ms = i->step_received_mono_ms = node_now(f->g).mono_ms;
     i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
     add_step(w, f);

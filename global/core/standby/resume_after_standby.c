@@ -135,7 +135,8 @@ static int64_t standby_wait_ms(const struct global *g, const struct incident *i)
 {
     struct next_step next = decision_successor(g, i);
 
-    if (decision_owes_reopening(g, i) || (!incident_acked(i) && step_awaits_digest(g, i)))
+    if (decide_owes_reopening(DECISION_INPUT(g, i, INPUT_POLICY)) ||
+        (!incident_acked(i) && step_awaits_digest(g, i)))
         return 0;
     return next.exists ? next.delay_ms : -1;
 }

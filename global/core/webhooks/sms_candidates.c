@@ -132,7 +132,7 @@ static bool is_relieved(const struct global *g, const struct incident *i, const 
         return false;
     if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
         return !str_eq_c(user, i->owner.user);
-    return !decision_policy_includes(g, i, p->target);
+    return !decide_policy_includes(DECISION_INPUT(g, i, INPUT_POLICY), p->target);
 }
 
 bool was_texted(const struct global *g, const struct incident *i, const struct recipients *c,
