@@ -26,14 +26,10 @@ static bool is_orphaned(const struct global *g, const struct member *m, const st
 /* Returns the age of a sender's resolve that the member's edge missed while it was away, or -1. */
 static int64_t missed_resolve_age_ms(const struct global *g, const struct member *m)
 {
-    const struct stream *other;
-
     if (!m->s.firing || m->holds_open || !member_is_from_sender(m))
         return -1;
-    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
-        const struct member *same = member_find(g, other, m->fp);
-
-        if (same != NULL && !same->s.firing && same->s.ends_wall_ms > 0 &&
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (!same->s.firing && same->s.ends_wall_ms > 0 &&
             same->s.ends_wall_ms == m->ended_elsewhere_wall_ms)
             return node_now(g).wall_ms - min_i64(same->s.ends_wall_ms, same->changed_wall_ms);
     }

@@ -29,14 +29,9 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
 static bool was_known(const struct global *g, const struct member *m,
                       const struct stream_cursors *known, int64_t resolved_wall_ms)
 {
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = member_find(g, s, m->fp);
-
-        if (same != NULL && same->incident == m->incident &&
-            member_start_wall_ms(m) <= resolved_wall_ms &&
-            stream_cursors_has(known, s->uuid, same->joined.epoch, same->joined.episode))
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same->incident == m->incident && member_start_wall_ms(m) <= resolved_wall_ms &&
+            stream_cursors_has(known, same->stream->uuid, same->joined.epoch, same->joined.episode))
             return true;
     }
     return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode);

@@ -429,7 +429,6 @@ static struct incident *forced_original(const struct global *g, const struct ded
     uint64_t newest = d->generation > d->mirror_generation ? d->generation : d->mirror_generation;
     char id[INCIDENT_ID_N + 1] = "";
     struct incident *continued = continues_forced_firing(g, m) ? m->incident : forced_at_peer(g, m);
-    const struct stream *s;
 
     if (continued != NULL) {
         forced_alerts_add(continued, m);
@@ -440,13 +439,9 @@ static struct incident *forced_original(const struct global *g, const struct ded
         incident_make_id(id, str_from(d->key), newest - 1);
     if (forced_alerts_match_exactly(incident_get(g, str_from(id)), m))
         return incident_get(g, str_from(id));
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same =
-            s != m->stream && is_first_report && (m->s.is_copy || stream_connected(s))
-                ? member_find(g, s, m->fp)
-                : NULL;
-
-        if (same != NULL && same->holds_open && same->incident != NULL && same->incident->forced &&
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same != m && is_first_report && (m->s.is_copy || stream_connected(same->stream)) &&
+            same->holds_open && same->incident != NULL && same->incident->forced &&
             same->s.starts_wall_ms == m->s.starts_wall_ms)
             return same->incident;
     }

@@ -19,12 +19,9 @@ static int64_t trigger_wall_ms(const struct member *m)
 static int64_t acked_wall_ms(const struct global *g, const struct member *m)
 {
     int64_t acked = 0, triggered = 0;
-    const struct stream *s;
 
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = member_find(g, s, m->fp);
-
-        if (same == NULL || !same->holds_open)
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (!same->holds_open)
             continue;
         acked = max_i64(acked, sender_ack_wall_ms(same->s.annotations));
         triggered = max_i64(triggered, trigger_wall_ms(same));

@@ -33,14 +33,10 @@ static bool is_duplicate_member(const struct global *g, const struct incident *i
                                 const struct member *m)
 {
     bool firing = member_holds_open(g, m), before = true;
-    const struct stream *s;
 
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *other = s != m->stream ? member_find(g, s, m->fp) : NULL;
-
-        before = before && s != m->stream;
-        if (other != NULL && other->incident == i &&
-            (firing == member_holds_open(g, other) ? before : !firing))
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        before = before && same != m;
+        if (same != m && same->incident == i && (firing == same->holds_open ? before : !firing))
             return true;
     }
     return false;

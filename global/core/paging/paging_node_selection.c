@@ -37,14 +37,10 @@ static void add_candidate(struct choice *c, struct str node)
  * of its group are live. The group is not unreachable then, so the node with paging duty pages. */
 static bool is_only_report(const struct global *g, const struct member *m)
 {
-    const struct stream *s;
-
     if (m->doubted || group_silent(m->stream) || member_resolved_elsewhere(g, m) != NULL)
         return false;
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = stream_live(s) ? member_find(g, s, m->fp) : NULL;
-
-        if (same != NULL && same->s.firing)
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (stream_live(same->stream) && same->s.firing)
             return false;
     }
     return true;

@@ -19,17 +19,11 @@ int64_t past_wall_to_mono(const struct global *g, int64_t wall_ms)
 struct member *member_next_peer(const struct global *g, const struct member *m,
                                 const struct member *after)
 {
-    const struct stream *s = after != NULL ? TAILQ_NEXT(after->stream, site_link)
-                                           : TAILQ_FIRST(&m->stream->site->streams);
+    struct member *same = member_next_report(g, m, after);
 
-    for (; s != NULL; s = TAILQ_NEXT(s, site_link)) {
-        struct member *same =
-            s != m->stream && stream_same_group(s, m->stream) ? member_find(g, s, m->fp) : NULL;
-
-        if (same != NULL)
-            return same;
-    }
-    return NULL;
+    while (same != NULL && (same == m || !stream_same_group(same->stream, m->stream)))
+        same = member_next_report(g, m, same);
+    return same;
 }
 
 /* ---- the times of an episode ---- */

@@ -62,6 +62,18 @@ struct member *member_find(const struct global *g, const struct stream *s, uint6
     return slot != NULL ? id_slot_pointer(slot) : NULL;
 }
 
+struct member *member_next_report(const struct global *g, const struct member *m,
+                                  const struct member *after)
+{
+    const struct stream *s = after != NULL ? TAILQ_NEXT(after->stream, site_link)
+                                           : TAILQ_FIRST(&m->stream->site->streams);
+    struct member *same = NULL;
+
+    for (; s != NULL && same == NULL; s = TAILQ_NEXT(s, site_link))
+        same = s == m->stream ? unconst(m) : member_find(g, s, m->fp);
+    return same;
+}
+
 struct member *member_first(const struct global *g)
 {
     return TAILQ_FIRST(&node_modules(g)->members->all);
@@ -208,15 +220,10 @@ bool member_holds_open(const struct global *g, const struct member *m)
 
 bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of)
 {
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *other;
-
-        if (s == m->stream)
-            return false;
-        other = member_find(g, s, m->fp);
-        if (other != NULL && member_holds_open(g, other) && (of == NULL || other->incident == of))
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same == m)
+            break;
+        if (same->holds_open && (of == NULL || same->incident == of))
             return true;
     }
     return false;
@@ -224,12 +231,8 @@ bool member_is_duplicate(const struct global *g, const struct member *m, const s
 
 const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m)
 {
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = stream_live(s) ? member_find(g, s, m->fp) : NULL;
-
-        if (same != NULL && !same->s.firing && !str_eq_c(same->s.reason, "timeout") &&
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (stream_live(same->stream) && !same->s.firing && !str_eq_c(same->s.reason, "timeout") &&
             member_start_wall_ms(m) <= same->s.ends_wall_ms)
             return same;
     }
@@ -238,12 +241,8 @@ const struct member *member_resolved_elsewhere(const struct global *g, const str
 
 bool member_is_firing_elsewhere(const struct global *g, const struct member *m)
 {
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = member_find(g, s, m->fp);
-
-        if (same != NULL && same->s.firing)
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same->s.firing)
             return true;
     }
     return false;
@@ -302,15 +301,11 @@ static bool casts_doubt(const struct member *ended, const struct member *m)
  * alert as firing again. */
 static void doubt_others(struct global *g, const struct member *m, struct out *out)
 {
-    struct stream *other;
-
-    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
-        struct member *same = other == m->stream ? NULL : member_find(g, other, m->fp);
-
-        if (same == NULL || !same->s.firing || !casts_doubt(m, same))
+    for (struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same == m || !same->s.firing || !casts_doubt(m, same))
             continue;
         set_doubt(same, true);
-        if (!stream_live(other))
+        if (!stream_live(same->stream))
             member_put(g, same, out);
     }
 }
@@ -618,12 +613,8 @@ bool member_restore(struct global *g, const struct row_op *row, struct arena *a)
  * alive, its next request clears the flag before the flag has any effect. */
 static void restore_doubt(struct global *g, struct member *m)
 {
-    const struct stream *other;
-
-    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
-        const struct member *same = other == m->stream ? NULL : member_find(g, other, m->fp);
-
-        if (same != NULL && !same->s.firing && same->changed_order > m->changed_order &&
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same != m && !same->s.firing && same->changed_order > m->changed_order &&
             casts_doubt(same, m))
             set_doubt(m, true);
     }

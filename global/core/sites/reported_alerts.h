@@ -136,6 +136,10 @@ struct members *members_new(void);
 void members_free(struct global *g);
 
 struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp);
+/* Iterates over the reports of m's alert from all streams of its site, including `m` itself, in the
+ * order of the streams. Pass NULL as `after` to start. */
+struct member *member_next_report(const struct global *g, const struct member *m,
+                                  const struct member *after);
 /* Iterates over all members in the order in which they were created. */
 struct member *member_first(const struct global *g);
 struct member *member_next(const struct member *m);

@@ -49,12 +49,9 @@ static struct stream *find_eviction_candidate(const struct global *g, const stru
 static const struct member *find_same_alert(const struct global *g, const struct member *m)
 {
     const struct member *found = NULL;
-    const struct stream *s;
 
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
-
-        if (same == NULL || same->incident != m->incident)
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same == m || same->incident != m->incident)
             continue;
         if (same->holds_open)
             return same;

@@ -393,12 +393,8 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
  * resolved. */
 static bool is_outdated(const struct global *g, const struct member *m)
 {
-    const struct stream *s;
-
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
-
-        if (same != NULL && same->incident == m->incident && member_holds_open(g, same) &&
+    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+        if (same != m && same->incident == m->incident && member_holds_open(g, same) &&
             member_start_wall_ms(same) > member_start_wall_ms(m) + TOLERANCE_MS)
             return true;
     }
