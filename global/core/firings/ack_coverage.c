@@ -64,26 +64,26 @@ void new_alert_begin_wait(const struct global *g, const struct member *m, int64_
     *incident_ms = *incident_ms != 0 ? min_i64(*incident_ms, *firing_ms) : *firing_ms;
 }
 
-static void update_member(struct global *g, struct incident *i, struct member *m)
+/* Counts the member among the incident's new alerts, or stops counting it. */
+static void set_new(struct incident *i, struct member *m, bool is_new)
 {
-    bool new_alerts;
-
-    m->covered = is_covered(g, i, m);
-    new_alerts =
-        !m->covered && member_holds_open(g, m) && !member_suppressed(m) && incident_has_ack(i);
-    if (m->covered || member_suppressed(m) || !incident_has_ack(i))
-        m->firing.uncovered_mono_ms = 0;
-    if (new_alerts == m->new_alerts)
-        return;
-    m->new_alerts = new_alerts;
-    if (new_alerts)
-        i->new_alerts.n++;
-    else
-        i->new_alerts.n--;
+    i->new_alerts.n += (size_t)is_new - m->new_alerts;
+    m->new_alerts = is_new;
     if (i->new_alerts.n == 0)
         i->new_alerts.since_mono_ms = 0;
-    else if (new_alerts)
+}
+
+static void update_member(struct global *g, struct incident *i, struct member *m)
+{
+    bool needs_page;
+
+    m->covered = is_covered(g, i, m);
+    needs_page = !m->covered && !member_suppressed(m) && incident_has_ack(i);
+    if (!needs_page)
+        m->firing.uncovered_mono_ms = 0;
+    else if (m->holds_open && !m->new_alerts)
         new_alert_begin_wait(g, m, &m->firing.uncovered_mono_ms, &i->new_alerts.since_mono_ms);
+    set_new(i, m, needs_page && m->holds_open);
 }
 
 void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)
@@ -102,14 +102,8 @@ void ack_coverage_update_member(struct global *g, struct incident *i, struct mem
 
 void ack_coverage_leave(struct member *m)
 {
-    struct incident *i = m->incident;
-
     m->covered = false;
-    if (!m->new_alerts)
-        return;
-    m->new_alerts = false;
-    if (--i->new_alerts.n == 0)
-        i->new_alerts.since_mono_ms = 0;
+    set_new(m->incident, m, false);
 }
 
 void ack_coverage_review(struct global *g, struct incident *i)

@@ -51,6 +51,16 @@ const struct ack *ack_record(const struct global *g, struct incident *i, struct 
     return ret;
 }
 
+void ack_log(const struct incident *i, const struct ack *a, const char *cause, struct out *out)
+{
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
+                                         .incident = incident_id(i),
+                                         .generation = i->generation,
+                                         .what = str_from(a->id),
+                                         .target = str_from(a->user),
+                                         .cause = str_from(cause)});
+}
+
 void acks_note_users(const struct global *g, struct incident *i)
 {
     VEC_EACH (&i->acks, const struct ack, a) {

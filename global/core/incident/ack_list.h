@@ -7,6 +7,7 @@
 struct ack;
 struct global;
 struct incident;
+struct out;
 
 const struct ack *ack_find(const struct incident *i, struct str id);
 /* Returns an ack that is not recorded yet. The caller completes it and passes it to ack_record. */
@@ -14,6 +15,8 @@ struct ack ack_new(struct str id, struct str user, int64_t at_wall_ms, struct st
 /* Records and clears `a`. Returns the recorded ack, or NULL if the ID is invalid, or if the list is
  * full and all of its acks are newer. */
 const struct ack *ack_record(const struct global *g, struct incident *i, struct ack *a);
+/* Adds a new ack to the ledger. `cause` is its origin. */
+void ack_log(const struct incident *i, const struct ack *a, const char *cause, struct out *out);
 /* Notes which acks come from configured users, so that removing a user can end them. */
 void acks_note_users(const struct global *g, struct incident *i);
 /* Replaces *to with a copy of a user's comment, truncated to MIRROR_COMMENT_MAX bytes, or with NULL

@@ -65,6 +65,16 @@ bool incident_exists(const struct global *g, struct str id)
     return incident_get(g, id) != NULL;
 }
 
+struct incident *incident_before(const struct global *g, const char *key, uint64_t generation)
+{
+    char id[INCIDENT_ID_N + 1];
+
+    if (generation <= 1)
+        return NULL;
+    incident_make_id(id, str_from(key), generation - 1);
+    return incident_get(g, str_from(id));
+}
+
 /* Finds an incident by a prefix of an ID that an edge on standby used for it. Several generations
  * may share that ID, so the newest is returned. Returns NULL if the prefix is unknown or
  * ambiguous. */

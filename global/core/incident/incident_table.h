@@ -46,6 +46,8 @@ struct incident *incident_find(const struct global *g, struct str id);
 /* Returns the incident with exactly this ID, or NULL. */
 struct incident *incident_get(const struct global *g, struct str id);
 bool incident_exists(const struct global *g, struct str id);
+/* Returns the key's incident that directly precedes `generation`, or NULL. */
+struct incident *incident_before(const struct global *g, const char *key, uint64_t generation);
 
 struct incident *incident_new(struct global *g, struct dedup *d, uint64_t generation);
 /* Removes the incident from the indexes and the queues. The caller frees it. */

@@ -66,12 +66,11 @@ static void apply_new_ack(struct global *g, struct incident *i, struct ack *answ
                           struct str comment, const char *cause, struct out *out)
 {
     const struct ack *a = ack_record(g, i, answer);
-    struct str id, user;
+    struct str id;
 
     if (a == NULL)
         return;
     id = str_from(a->id);
-    user = str_from(a->user);
 
     ack_coverage_review(g, i);
     reconcile_facts(g, i, RULE_BIT(RULE_REQUEST_ANSWERED), out);
@@ -81,13 +80,8 @@ static void apply_new_ack(struct global *g, struct incident *i, struct ack *answ
         node_modules(g)->lifecycle->counts.snoozes++;
         comment = snooze_describe_utc(out_arena(out), ack_snooze_end_wall_ms(g, a), comment);
     }
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
-                                         .incident = incident_id(i),
-                                         .generation = i->generation,
-                                         .what = id,
-                                         .target = user,
-                                         .cause = str_from(cause)});
-    incident_add_entry_once(g, i, out, "acknowledged", user, comment, id);
+    ack_log(i, a, cause, out);
+    incident_add_entry_once(g, i, out, "acknowledged", str_from(a->user), comment, id);
     incident_log(g, i, out, "acked");
     pages_drop(g, i, "acked", out);
     incident_changed(g, i);

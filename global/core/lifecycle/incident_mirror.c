@@ -173,12 +173,7 @@ static void note_new_acks(struct incident *i, const struct incident *remote, uin
             (void)facts_answer_follows(
                 &i->facts, a,
                 i->system != NULL ? i->ends.gaps : older_gaps_before(&i->facts, a->at_wall_ms));
-        out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
-                                             .incident = incident_id(i),
-                                             .generation = i->generation,
-                                             .what = str_from(a->id),
-                                             .target = str_from(a->user),
-                                             .cause = STR("mirror")});
+        ack_log(i, a, "mirror", out);
     }
 }
 

@@ -57,21 +57,26 @@ static void record_change(struct global *g, struct incident *i, const char *chan
     incident_changed(g, i);
 }
 
+void lifecycle_open(struct global *g, struct incident *i, const struct subject *subject)
+{
+    facts_set_owner(&i->facts, (struct owner_change){subject->team->name, STR_EMPTY, STR_EMPTY});
+    i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
+    i->title = xstrndup(subject->title.p, subject->title.n);
+    i->owner.config_hash = node_config(g)->ownership_hash;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
+    lifecycle_bind(g, i);
+    node_modules(g)->lifecycle->open_n++;
+    node_modules(g)->lifecycle->counts.opened++;
+}
+
 static struct incident *open_incident(struct global *g, struct dedup *d,
                                       const struct subject *subject, struct out *out)
 {
     struct incident *i = incident_new(g, d, generation_next(g, d));
 
-    i->team = subject->team;
-    facts_set_owner(&i->facts, (struct owner_change){subject->team->name, STR_EMPTY, STR_EMPTY});
-    i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
-    i->title = xstrndup(subject->title.p, subject->title.n);
-    i->owner.config_hash = node_config(g)->ownership_hash;
     i->opened_wall_ms = node_now(g).wall_ms;
-    i->begun_mono_ms = i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
-    lifecycle_bind(g, i);
-    node_modules(g)->lifecycle->open_n++;
-    node_modules(g)->lifecycle->counts.opened++;
+    i->begun_mono_ms = node_now(g).mono_ms;
+    lifecycle_open(g, i, subject);
     record_change(g, i, "opened", STR_EMPTY, subject->title, out);
     actions_merge_mirrors(g, i, out);
     return i;
@@ -427,7 +432,7 @@ static struct incident *forced_original(const struct global *g, const struct ded
                            (m->joined.episode != m->s.episode && m->previous_ends_wall_ms != 0 &&
                             m->previous_ends_wall_ms < m->s.starts_wall_ms);
     uint64_t newest = d->generation > d->mirror_generation ? d->generation : d->mirror_generation;
-    char id[INCIDENT_ID_N + 1] = "";
+    struct incident *previous = incident_before(g, d->key, newest);
     struct incident *continued = continues_forced_firing(g, m) ? m->incident : forced_at_peer(g, m);
 
     if (continued != NULL) {
@@ -435,10 +440,8 @@ static struct incident *forced_original(const struct global *g, const struct ded
         gaps_close(continued, m->firing.episode.from_mono_ms);
         return continued;
     }
-    if (newest > 1)
-        incident_make_id(id, str_from(d->key), newest - 1);
-    if (forced_alerts_match_exactly(incident_get(g, str_from(id)), m))
-        return incident_get(g, str_from(id));
+    if (forced_alerts_match_exactly(previous, m))
+        return previous;
     for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
         if (same != m && is_first_report && (m->s.is_copy || stream_connected(same->stream)) &&
             same->holds_open && same->incident != NULL && same->incident->forced &&

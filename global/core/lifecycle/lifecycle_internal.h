@@ -7,6 +7,7 @@ struct global;
 struct incident;
 struct member;
 struct out;
+struct subject;
 
 struct lifecycle {
     size_t open_n; /* Number of incidents that are not resolved. */
@@ -24,6 +25,8 @@ struct lifecycle {
 
 /* Looks up the incident's team and rule, and updates what its acknowledgements cover. */
 void lifecycle_bind(struct global *g, struct incident *i);
+/* Gives a new incident its subject, and counts it as open. */
+void lifecycle_open(struct global *g, struct incident *i, const struct subject *subject);
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
 /* Resolves the incident. `change` is the change that the ledger records, either "resolved" or
  * "superseded". */

@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
 #include "global/core/incident/action_log.h"
+#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/manual_request.h"
 #include "global/core/lifecycle/generations.h"
@@ -63,14 +64,7 @@ static void open_incident(struct global *g, struct incident *i, struct str title
     const struct team *team = system_alert_team(node_config(g), alert->labels);
 
     i->system = system_alert_new(alert->labels, alert->summary);
-    facts_set_owner(&i->facts, (struct owner_change){team->name, STR_EMPTY, STR_EMPTY});
-    i->rule_name = xstrdup("");
-    i->title = xstrndup(title.p, title.n);
-    i->owner.config_hash = node_config(g)->ownership_hash;
-    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
-    lifecycle_bind(g, i);
-    node_modules(g)->lifecycle->open_n++;
-    node_modules(g)->lifecycle->counts.opened++;
+    lifecycle_open(g, i, &(struct subject){.team = team, .rule = STR(""), .title = title});
     incident_add_event(g, i, out,
                        &(struct timeline_event){.at_wall_ms = i->opened_wall_ms,
                                                 .what = STR("opened"),

@@ -81,7 +81,8 @@ void incident_drop_member(struct global *g, struct member *m, struct out *out)
     member_delete(g, m, out);
 }
 
-void incident_forget(struct global *g, struct incident *i, struct out *out)
+/* Deletes the incident with its rows, members and mirrors, and frees it. */
+static void incident_forget(struct global *g, struct incident *i, struct out *out)
 {
     struct member *m, *next;
 

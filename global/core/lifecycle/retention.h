@@ -11,8 +11,6 @@ struct retention;
 
 struct retention *retention_new(void);
 
-/* Deletes the incident with its rows, members and mirrors, and frees it. */
-void incident_forget(struct global *g, struct incident *i, struct out *out);
 /* Deletes data whose retention has ended, and makes room in full tables. Returns the next wake-up
  * time on the monotonic clock. */
 int64_t incidents_purge(struct global *g, struct out *out);

@@ -26,15 +26,11 @@ struct standby_timeline *standby_timeline_new(void)
  * restart, and the entry may have been added before the current generation opened. */
 bool standby_timeline_has(const struct global *g, const struct incident *i, struct str id)
 {
-    char before[INCIDENT_ID_N + 1];
     const struct incident *old;
 
     if (timeline_has(i, id))
         return true;
-    if (i->generation <= 1)
-        return false;
-    incident_make_id(before, str_from(i->dedup_key), i->generation - 1);
-    old = incident_get(g, str_from(before));
+    old = incident_before(g, i->dedup_key, i->generation);
     return old != NULL && timeline_has(old, id);
 }
 

@@ -270,12 +270,7 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
     a = ack_record(g, i, &answer);
     if (a == NULL)
         return NULL;
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
-                                         .incident = incident_id(i),
-                                         .generation = i->generation,
-                                         .what = id,
-                                         .target = by,
-                                         .cause = STR("edge")});
+    ack_log(i, a, "edge", out);
     standby_timeline_add_ack(g, i, d, out);
     if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms)
         revoke_ended_ack(g, i, a, out);
@@ -439,17 +434,15 @@ static bool is_up_to_date(const struct member *m)
 static bool may_be_for_previous(const struct global *g, const struct incident *i,
                                 const struct member *m, const struct standby_report *d)
 {
-    char id[INCIDENT_ID_N + 1];
     struct incident *previous;
 
-    if (i->generation <= 1 || is_up_to_date(m))
+    if (is_up_to_date(m))
         return false;
     /* The edge has just reconnected and sent this firing, and has announced no later rows. */
     if (!m->stream->silent && m->stream->high_epoch == 0 && m->stream->reconnected_mono_ms > 0 &&
         m->opened_mono_ms >= m->stream->reconnected_mono_ms)
         return false;
-    incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
-    previous = incident_get(g, str_from(id));
+    previous = incident_before(g, i->dedup_key, i->generation);
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
@@ -504,11 +497,7 @@ struct str standby_describe_open_incidents(const struct global *g, const struct 
     size_t n = 0;
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        bool of_site = false;
-
-        VEC_EACH (&i->sites, char *const, name)
-            of_site |= strcmp(*name, site->name) == 0;
-        if (i->resolved || i->system != NULL || !of_site)
+        if (i->resolved || i->system != NULL || !incident_has_site(i, str_from(site->name)))
             continue;
         if (n++ < OPEN_LISTED_MAX)
             text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,
