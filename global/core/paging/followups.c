@@ -101,11 +101,9 @@ static void prepare_eviction(struct global *g, struct incident *i, struct out *o
         free_message(g, p->message, out);
 }
 
-/* Completes and records `page`, which has its target and time. */
-static struct sent_page *record_page(struct global *g, struct incident *i,
-                                     struct sent_page_fact page,
-                                     const struct receiver_integration *to, struct str key,
-                                     struct out *out)
+struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct sent_page_fact page,
+                                 const struct receiver_integration *to, struct str key,
+                                 struct out *out)
 {
     page.integration = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
     page.key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
@@ -115,16 +113,6 @@ static struct sent_page *record_page(struct global *g, struct incident *i,
         prepare_eviction(g, i, out);
     incident_changed(g, i);
     return facts_page_sent(&i->facts, &page);
-}
-
-struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct str target,
-                                 const struct receiver_integration *to, struct str key,
-                                 struct out *out)
-{
-    const struct sent_page_fact page = {.target = arena_str(out_arena(out), target).p,
-                                        .sent_wall_ms = node_now(g).wall_ms};
-
-    return record_page(g, i, page, to, key, out);
 }
 
 void sent_pages_add_own(struct global *g, const struct page *page, struct out *out)
@@ -137,7 +125,8 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
         .sent_wall_ms = page->sent_wall_ms,
         .self_repeating =
             begins && (page->outgoing.call.escalates_ms > 0 || page->outgoing.call.handle.n > 0)};
-    struct sent_page *p = record_page(g, page->incident, sent, page->outgoing.attempt.to, key, out);
+    struct sent_page *p =
+        sent_pages_add(g, page->incident, sent, page->outgoing.attempt.to, key, out);
 
     if (begins)
         service_page_begin(g, page, p);

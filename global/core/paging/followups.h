@@ -22,15 +22,16 @@
 
 struct global;
 struct page;
-struct followup_message;
+struct sent_page_fact;
 struct global_followups; /* The module's per-node state. */
 
 extern const struct outbox_kind followup_kind;
 
 struct global_followups *global_followups_new(void);
 
-/* Records that the integration `to` has accepted a page, or may have accepted it. */
-struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct str target,
+/* Records that the integration `to` has accepted a page, or may have accepted it. The caller sets
+ * only the target and the time of `page`, and whether it repeats itself. */
+struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct sent_page_fact page,
                                  const struct receiver_integration *to, struct str key,
                                  struct out *out);
 /* Works like sent_pages_add for a page that this process has sent, and also records its

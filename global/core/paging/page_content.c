@@ -87,41 +87,29 @@ static size_t notice_alerts(const struct global *g, const struct incident *i, bo
     return add_alerts(g, i, include_resolved, false, a, *ret, n, ret_truncated);
 }
 
-/* Builds the single alert that represents a system incident, which has no members. */
-static size_t system_incident_alert(const struct incident *i, struct arena *a,
-                                    struct notice_alert **ret)
+/* Builds the only alert of an incident without members, because receivers expect at least one. A
+ * system incident has its own alert. Any other incident gets a placeholder, for example after its
+ * site was deleted. */
+static struct notice_alert *only_alert(const struct incident *i, const struct notice_page *page,
+                                       struct arena *a)
 {
-    struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
-    struct label *s = ARENA_ARRAY(a, struct label, 1);
-
-    s[0] = (struct label){STR("summary"), arena_str(a, i->system->summary)};
-    v[0] = (struct notice_alert){.labels = labels_copy(a, i->system->labels),
-                                 .annotations = {s, 1},
-                                 .starts_wall_ms = i->opened_wall_ms,
-                                 .ends_wall_ms = i->resolved ? i->resolved_wall_ms : WALL_ABSENT,
-                                 .resolved = i->resolved,
-                                 .fp = labels_fingerprint(i->system->labels)};
-    *ret = v;
-    return 1;
-}
-
-/* Builds a placeholder alert, because receivers expect at least one. It is used when all of the
- * incident's alerts have been removed, for example because their site was deleted. */
-static size_t placeholder_alert(const struct incident *i, const struct notice_page *page,
-                                struct arena *a, struct notice_alert **ret)
-{
-    struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
+    struct notice_alert *ret = ARENA_NEW(a, struct notice_alert);
     struct label *l = ARENA_ARRAY(a, struct label, 2);
 
-    l[0] = (struct label){STR("alertname"), page->title};
-    l[1] = (struct label){STR("severity"), page->severity};
-    v[0] = (struct notice_alert){.labels = {l, 2},
-                                 .starts_wall_ms = i->opened_wall_ms,
+    *ret = (struct notice_alert){.starts_wall_ms = i->opened_wall_ms,
                                  .ends_wall_ms = i->resolved ? i->resolved_wall_ms : WALL_ABSENT,
-                                 .resolved = i->resolved,
-                                 .fp = labels_fingerprint((struct labels){l, 2})};
-    *ret = v;
-    return 1;
+                                 .resolved = i->resolved};
+    if (i->system != NULL) {
+        l[0] = (struct label){STR("summary"), arena_str(a, i->system->summary)};
+        ret->annotations = (struct labels){l, 1};
+        ret->labels = labels_copy(a, i->system->labels);
+    } else {
+        l[0] = (struct label){STR("alertname"), page->title};
+        l[1] = (struct label){STR("severity"), page->severity};
+        ret->labels = (struct labels){l, 2};
+    }
+    ret->fp = labels_fingerprint(ret->labels);
+    return ret;
 }
 
 /* Returns the incident details that do not depend on the recipient or the reason. */
@@ -212,11 +200,11 @@ static const struct notice *build_notice(const struct global *g, const struct in
                          .reason = page->reason,
                          .resolved = notice_event_closes(page->event),
                          .page = page};
-    n->alerts_n = i->system != NULL
-                      ? system_incident_alert(i, a, &alerts)
-                      : notice_alerts(g, i, include_resolved, a, &alerts, &n->truncated_alerts);
-    if (n->alerts_n == 0)
-        n->alerts_n = placeholder_alert(i, page, a, &alerts);
+    n->alerts_n = notice_alerts(g, i, include_resolved, a, &alerts, &n->truncated_alerts);
+    if (n->alerts_n == 0) {
+        alerts = only_alert(i, page, a);
+        n->alerts_n = 1;
+    }
     n->alerts = alerts;
     group[0] = (struct label){STR("alertname"), arena_str(a, str_from(i->title))};
     n->group_labels = (struct labels){group, 1};
@@ -274,7 +262,6 @@ static struct notice_page *page_details(const struct global *g, const struct pag
     const struct incident_action *request = page_request(p);
     struct notice_page *page = incident_details(g, p->incident, a);
 
-    page->generation = p->generation;
     page->phase = p->at.phase;
     page->round = p->at.round;
     page->first_round = p->at.first_round;

@@ -57,7 +57,7 @@ static void add_ledger_row(struct out *out, enum ledger_verdict verdict, const s
 {
     out_ledger(out, &(struct ledger_row){.verdict = verdict,
                                          .incident = incident_id(p->incident),
-                                         .generation = p->generation,
+                                         .generation = p->incident->generation,
                                          .phase = p->at.phase,
                                          .round = p->at.round,
                                          .step = (unsigned)p->at.step,
@@ -127,7 +127,7 @@ static void cancel_mail_retries(struct global *g, struct incident *i, struct out
 
 bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m)
 {
-    return !m->done && !m->failed && decision_owes_page(g, i, &m->reason);
+    return mark_is_pending(m) && decision_owes_page(g, i, &m->reason);
 }
 
 /* Drops the incident's pages and cancels their requests as far as possible. A canceled request may
@@ -227,7 +227,6 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     else if (!m->own && !m->interrupted && pager_role(g, i) == PAGER_OTHER)
         at = max_i64(at, m->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
-    p->generation = i->generation;
     p->at = i->at;
     p->target = xstrdup(m->target);
     p->reason = m->reason;
@@ -272,7 +271,7 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
         struct mark *m = mark_of(p);
 
-        if (m == NULL || m->done || m->failed ||
+        if (m == NULL || !mark_is_pending(m) ||
             (!incident_acked(i) && !i->resolved && request_is_done(&i->facts, &p->reason)))
             drop_page(g, p, "superseded", out);
         else if (p->outgoing.queue != NULL && !outbox_is_in_flight(&p->outgoing) &&
@@ -285,13 +284,14 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
 static void page_record_interrupted(struct global *g, struct incident *i, struct mark *m,
                                     struct out *out)
 {
+    const struct sent_page_fact sent = {.target = m->target, .sent_wall_ms = node_now(g).wall_ms};
     const struct receiver *r;
     bool interrupted = m->interrupted && node_context(g)->crashed;
 
     m->interrupted = false;
     for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
         interrupted &= p->outgoing.attempt.tries == 0;
-    if (!interrupted || m->done || m->failed || m->due_mono_ms > node_context(g)->started_mono_ms)
+    if (!interrupted || !mark_is_pending(m) || m->due_mono_ms > node_context(g)->started_mono_ms)
         return;
     r = target_receiver(node_config(g), str_from(m->target), NULL);
     for (size_t n = 0; r != NULL && n < r->n; n++) {
@@ -299,7 +299,7 @@ static void page_record_interrupted(struct global *g, struct incident *i, struct
 
         page_key(g, i, m, n, out_arena(out), key);
         if ((m->accepted_by & integration_bit(n)) == 0)
-            sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
+            sent_pages_add(g, i, sent, &r->v[n], str_from(key), out);
     }
     m->duplicate_cause = "restart"; /* If the page becomes due again, it is a possible duplicate. */
 }

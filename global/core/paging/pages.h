@@ -33,7 +33,6 @@ struct global_config;
 
 struct page {
     struct incident *incident;
-    uint64_t generation;
     struct position at;
     char *target;
     struct reason reason;
