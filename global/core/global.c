@@ -590,7 +590,7 @@ static void free_modules(struct global *g)
     twilio_acks_free(g);
     pagerduty_acks_free(g);
     pagerduty_lookups_free(g);
-    federation_counts_free(g);
+    free(node_modules(g)->federation_counts);
     stream_relay_free(g);
     ingest_free(g);
     status_requests_free(g);

@@ -16,11 +16,6 @@ struct federation_counts *federation_counts_new(void)
     return xcalloc(1, sizeof(struct federation_counts));
 }
 
-void federation_counts_free(struct global *g)
-{
-    free(node_modules(g)->federation_counts);
-}
-
 static void ingest_metrics(const struct global *g, struct metrics *m)
 {
     const struct federation_counts *c = node_modules(g)->federation_counts;

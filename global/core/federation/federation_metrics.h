@@ -8,6 +8,5 @@ struct global;
 struct metrics;
 
 struct federation_counts *federation_counts_new(void);
-void federation_counts_free(struct global *g);
 
 void federation_metrics(const struct global *g, struct metrics *m);

@@ -77,8 +77,7 @@ static int read_peers(const struct json_view *o, struct now now, struct heartbea
             return -EINVAL;
         if (!identity_name_valid(name) || heard < 0 || heard > HEARD_MAX_MS)
             continue;
-        memcpy(p->name, name.p, name.n);
-        p->name[name.n] = '\0';
+        str_copy(p->name, sizeof(p->name), name);
         p->heard_mono_ms = now.mono_ms - heard;
         h->peers_n++;
     }

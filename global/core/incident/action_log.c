@@ -173,16 +173,25 @@ void actions_publish(struct global *g, const struct incident *i, struct out *out
     }
 }
 
-static bool merge_list(struct global *g, struct incident *i, struct json_object *list,
+/* Returns NULL if the body is invalid. */
+static const struct json_view *parse_body(struct str body, struct arena *a)
+{
+    const struct json_view *o = NULL;
+
+    return json_view_parse_object(body, a, &o, NULL) == 0 ? o : NULL;
+}
+
+static void merge_body(struct global *g, struct incident *i, const struct json_view *o,
                        bool replayed)
 {
-    bool changed = false;
+    const struct json_view *list = NULL;
 
-    JSON_EACH (list, it) {
+    if (JSON_GET(o, NULL, INTO_ARRAY("deeds", &list)) < 0)
+        return;
+    JSON_VIEW_EACH (list, it) {
         struct incident_action d = {.at_wall_ms = 0};
 
-        if (!json_object_is_type(it.o, json_type_object) ||
-            JSON_GET_FIELDS(it.o, fields, &d, NULL) < 0 || strlen(d.id) != sizeof(d.id) - 1 ||
+        if (JSON_GET_FIELDS(it, fields, &d, NULL) < 0 || strlen(d.id) != sizeof(d.id) - 1 ||
             d.what[0] == '\0') {
             mirrors_note_bad_body(g);
             continue;
@@ -193,39 +202,23 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
                          node_now(g).wall_ms - d.at_wall_ms >
                              node_now(g).mono_ms - node_context(g)->started_mono_ms))
             d.received_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
-        changed |= facts_add_action(&i->facts, &d);
+        if (facts_add_action(&i->facts, &d) && !replayed)
+            incident_changed(g, i);
     }
-    return changed;
-}
-
-static void merge_body(struct global *g, struct incident *i, struct str body, bool replayed)
-{
-    struct json_object *o = NULL, *list = NULL;
-
-    if (json_parse_object(body, &o, NULL) == 0 && json_get_array(o, "deeds", &list, NULL) == 0 &&
-        merge_list(g, i, list, replayed) && !replayed)
-        incident_changed(g, i);
-    json_object_put(o);
-}
-
-static int64_t ended_wall_ms(struct str body)
-{
-    struct arena *a CLEARED_ARENA = arena_new(0);
-    const struct json_view *o = NULL;
-
-    return json_view_parse_object(body, a, &o, NULL) == 0 ? mirror_read_end(o) : 0;
 }
 
 /* Merges the actions in a mirror. Any change marks the incident as changed, so actions_publish
  * publishes the result at the end of the engine step. */
-static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
+static enum merge_result merge(struct global *g, const struct mirror_update *u,
+                               struct out *out UNUSED)
 {
     struct incident *i = incident_get(g, u->id);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = parse_body(u->body, a);
 
-    (void)out;
-    mirror_note_end(u, ended_wall_ms(u->body));
+    mirror_note_end(u, mirror_read_end(o));
     if (i != NULL)
-        merge_body(g, i, u->body, u->own && u->replayed);
+        merge_body(g, i, o, u->own && u->replayed);
     return u->replayed ? MERGE_IGNORED : MERGE_UNCHANGED;
 }
 
@@ -237,7 +230,7 @@ static void republish(struct global *g, const struct mirror_update *u, struct ou
 
     if (i != NULL)
         incident_changed(g, i);
-    else if (u->stored == NULL && ended_wall_ms(u->body) == 0)
+    else if (u->stored == NULL && mirror_read_end(parse_body(u->body, out_arena(out))) == 0)
         mirror_publish(g, &action_mirror_kind, u->id, u->body, out);
 }
 
@@ -257,11 +250,11 @@ void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), name);
 
     if (m != NULL)
-        merge_body(g, i, m->body, false);
+        merge_body(g, i, parse_body(m->body, out_arena(out)), false);
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         m = mirror_find(g, node_config(g)->nodes[n].name, name);
         if (m != NULL && !m->own)
-            merge_body(g, i, m->body, false);
+            merge_body(g, i, parse_body(m->body, out_arena(out)), false);
     }
 }
 

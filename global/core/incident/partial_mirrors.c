@@ -1,5 +1,6 @@
 #include "global/core/incident/partial_mirrors.h"
 
+#include "common/base/arrays.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/standby_id.h"
@@ -57,13 +58,6 @@ static uint64_t site_of_stream(const struct splitter *s, struct str uuid)
     return stream != NULL ? site_id(stream->site) : ALL_SITES;
 }
 
-static int compare_alerts(const void *a, const void *b)
-{
-    const struct alert_site *x = a, *y = b;
-
-    return x->alert < y->alert ? -1 : x->alert > y->alert;
-}
-
 static void index_alerts(struct splitter *s, const struct incident *i)
 {
     const struct member *m;
@@ -78,7 +72,7 @@ static void index_alerts(struct splitter *s, const struct incident *i)
                 (struct alert_site){standby_site_firing_id(name, m->fp, m->s.starts_wall_ms), site};
     }
     if (s->alerts.n > 1)
-        qsort(s->alerts.v, s->alerts.n, sizeof(*s->alerts.v), compare_alerts);
+        qsort(s->alerts.v, s->alerts.n, sizeof(*s->alerts.v), order_by_u64);
 }
 
 static uint64_t site_of_alert(const struct splitter *s, struct str quoted)
@@ -87,7 +81,7 @@ static uint64_t site_of_alert(const struct splitter *s, struct str quoted)
     struct alert_site key = {0};
 
     if (s->alerts.n > 0 && str_to_hex_u64(str_sub(quoted, 1, quoted.n - 1), &key.alert))
-        found = bsearch(&key, s->alerts.v, s->alerts.n, sizeof(key), compare_alerts);
+        found = bsearch(&key, s->alerts.v, s->alerts.n, sizeof(key), order_by_u64);
     return found != NULL ? found->site : ALL_SITES;
 }
 
@@ -212,9 +206,7 @@ static int compare_pieces(const void *a, const void *b)
 {
     const struct piece *x = a, *y = b;
 
-    if (x->site != y->site)
-        return x->site < y->site ? -1 : 1;
-    return x->at < y->at ? -1 : x->at > y->at;
+    return x->site != y->site ? COMPARE(x->site, y->site) : COMPARE(x->at, y->at);
 }
 
 static struct mirror_pieces *split(const struct global *g, const struct incident *i,

@@ -43,14 +43,13 @@ static bool is_page_under_way(const struct global *g, const struct incident *i, 
 {
     bool any = due_mono_ms <= node_now(g).mono_ms;
     bool is_reloaded = node_now(g).mono_ms - node_context(g)->configured_mono_ms < TAKEOVER_MS;
-    const struct person *person;
 
     VEC_EACH (&i->marks, const struct mark, m) {
         if (mark_reached_nobody(&i->facts, m))
             return false;
         /* If a reload has just removed the recipient, the paging node is paging the successor. */
         any |= m->done ? is_reloaded &&
-                             target_receiver(node_config(g), str_from(m->target), &person) == NULL
+                             target_receiver(node_config(g), str_from(m->target), NULL) == NULL
                        : is_person(g, m->target);
     }
     return any;

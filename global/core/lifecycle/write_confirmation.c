@@ -1,7 +1,9 @@
 #include "global/core/lifecycle/write_confirmation.h"
 
 #include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
+#include "common/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
@@ -90,27 +92,26 @@ static void answer_json(struct global *g, const struct pending_write *write,
     bool confirmed = outcome == WRITE_CONFIRMED;
     const struct config_node *pager = NULL;
     struct str winner = STR_EMPTY;
-    struct json_writer json;
-    struct buf b;
+    struct json_writer *json;
 
     if (outcome == WRITE_NOT_STORED) {
         pending_write_reject(write->request_id, out);
         return;
     }
-    wire_open(&json, &b);
-    json_put_bool(&json, "effective", confirmed);
+    json = response_begin(out);
+    json_put_bool(json, "effective", confirmed);
     if (((const struct incident_write *)write)->recipients[0] != '\0')
-        JSON_PUT(&json, KV("paging", ((const struct incident_write *)write)->recipients));
+        JSON_PUT(json, KV("paging", ((const struct incident_write *)write)->recipients));
     if (!confirmed && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
         pager = global_config_find_node(node_config(g), winner);
     if (pager != NULL) {
-        JSON_PUT(&json, KV("node", pager->name), KV("url", pager->url));
+        JSON_PUT(json, KV("node", pager->name), KV("url", pager->url));
     }
     if (!confirmed && i != NULL && unreachable_node_of(g, i).n > 0)
-        json_put_str(&json, "unreachable_node", unreachable_node_of(g, i));
+        json_put_str(json, "unreachable_node", unreachable_node_of(g, i));
     if (!confirmed && i != NULL)
-        (void)ack_propagation_write_sites(g, i, false, &json);
-    out_reply_json(out, write->request_id, confirmed ? 200 : 202, wire_close(&json, &b, out));
+        (void)ack_propagation_write_sites(g, i, false, json);
+    out_reply_json(out, write->request_id, confirmed ? 200 : 202, json_finish(json));
 }
 
 /* Responds to a manual resolve. The status is 202 if a silent site has not received the resolve,
@@ -119,18 +120,17 @@ static void answer_resolve(struct global *g, const struct pending_write *write,
                            enum write_outcome outcome, struct out *out)
 {
     const struct incident *i = incident_of(g, write);
-    struct json_writer json;
-    struct buf b;
+    struct json_writer *json;
     bool cut_off;
 
     if (outcome == WRITE_NOT_STORED) {
         pending_write_reject(write->request_id, out);
         return;
     }
-    wire_open(&json, &b);
-    cut_off = i != NULL && ack_propagation_write_sites(g, i, true, &json);
-    json_put_bool(&json, "effective", !cut_off);
-    out_reply_json(out, write->request_id, cut_off ? 202 : 200, wire_close(&json, &b, out));
+    json = response_begin(out);
+    cut_off = i != NULL && ack_propagation_write_sites(g, i, true, json);
+    json_put_bool(json, "effective", !cut_off);
+    out_reply_json(out, write->request_id, cut_off ? 202 : 200, json_finish(json));
 }
 
 static void answer_ack(struct global *g, const struct pending_write *write,

@@ -49,18 +49,6 @@ void wire_bad_request(struct global *g, const struct engine_request *r, const st
     global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, err->text);
 }
 
-void wire_open(struct json_writer *w, struct buf *b)
-{
-    json_begin(w, b);
-    json_put_i64(w, "v", 1);
-}
-
-struct str wire_close(struct json_writer *w, struct buf *b, struct out *out)
-{
-    json_close_object(w);
-    return buf_take(b, out_arena(out));
-}
-
 void wire_put_position(struct json_writer *w, const struct stream_position *at)
 {
     JSON_PUT(w, KV("epoch", at->epoch), KV("cursor", at->cursor));

@@ -17,10 +17,6 @@ struct stream *wire_request(struct global *g, const struct engine_request *r, si
 void wire_bad_request(struct global *g, const struct engine_request *r, const struct err *err,
                       struct out *out);
 
-/* Starts a JSON response by writing {"v":1 into `b`. */
-void wire_open(struct json_writer *w, struct buf *b);
-/* Closes the JSON response, frees `b`, and returns a copy of the response in the output's arena. */
-struct str wire_close(struct json_writer *w, struct buf *b, struct out *out);
 /* Writes the fields "epoch" and "cursor", and "live" if the stream has a live window. */
 void wire_put_position(struct json_writer *w, const struct stream_position *at);
 

@@ -1,6 +1,7 @@
 #include "global/core/sites/reported_alert_row.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/core/escalation/standby_record.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -160,10 +161,8 @@ void member_row_write(struct json_writer *w, const struct member_state *s)
     JSON_PUT(w, KV("generator_url", s->generator_url), KV("starts_at_ms", s->starts_wall_ms),
              KV("ends_at_ms", s->ends_wall_ms), KV("first_seen_ms", s->first_seen_wall_ms),
              KV("transitions", s->transitions));
-    if (s->in_doubt)
-        json_put_bool(w, "in_doubt", true);
-    if (s->is_copy)
-        json_put_bool(w, "copy", true);
+    json_put_flag(w, "in_doubt", s->in_doubt);
+    json_put_flag(w, "copy", s->is_copy);
     if (s->suppressed_until_wall_ms > 0)
         json_put_i64(w, "suppressed_until_ms", s->suppressed_until_wall_ms);
 }

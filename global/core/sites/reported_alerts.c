@@ -274,13 +274,8 @@ struct str member_site(const struct member *m)
 
 static void set_doubt(struct member *m, bool doubted)
 {
-    if (m->doubted == doubted)
-        return;
+    m->stream->doubted_n += (size_t)doubted - m->doubted;
     m->doubted = doubted;
-    if (doubted)
-        m->stream->doubted_n++;
-    else
-        m->stream->doubted_n--;
 }
 
 /* The end of an earlier firing says nothing about the firing that `m` reports. */

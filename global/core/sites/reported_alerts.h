@@ -105,7 +105,7 @@ struct member {
     /* The member was carried over from the previous incident, and another edge had already reported
      * its alert as resolved. Only the member's own edge has not reported that yet. */
     bool carried_over;
-    /* The number of the incident's gaps when the alert last stopped firing. It is not stored. */
+    /* The number of the incident's gaps when the alert last stopped firing. */
     unsigned gaps;
     /* The times of the previous firing if it was resolved explicitly, or 0. They are not stored. */
     int64_t previous_starts_wall_ms, previous_ends_wall_ms;

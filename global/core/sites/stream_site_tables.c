@@ -131,14 +131,6 @@ bool stream_is_first_of_group(const struct stream *of)
     return s == of;
 }
 
-static void copy_name(char *to, size_t size, struct str s)
-{
-    assert(s.n < size);
-    if (s.n > 0)
-        memcpy(to, s.p, s.n);
-    to[s.n] = '\0';
-}
-
 static struct site *site_make(struct global *g, struct str name)
 {
     struct site *site = site_find(g, name);
@@ -146,7 +138,7 @@ static struct site *site_make(struct global *g, struct str name)
     if (site != NULL)
         return site;
     site = xcalloc(1, sizeof(*site));
-    copy_name(site->name, sizeof(site->name), name);
+    str_copy(site->name, sizeof(site->name), name);
     TAILQ_INIT(&site->streams);
     TAILQ_INIT(&site->mirrors);
     site->last_heard_mono_ms = -1;
@@ -160,10 +152,10 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
 {
     struct stream *s = xcalloc(1, sizeof(*s)), *it;
 
-    copy_name(s->uuid, sizeof(s->uuid), uuid);
+    str_copy(s->uuid, sizeof(s->uuid), uuid);
     s->site = site;
-    copy_name(s->group, sizeof(s->group), group);
-    copy_name(s->node, sizeof(s->node), node);
+    str_copy(s->group, sizeof(s->group), group);
+    str_copy(s->node, sizeof(s->node), node);
     s->last_heard_mono_ms = -1;
     TAILQ_INIT(&s->members);
     HASH_ADD_KEYPTR(hh, node_modules(g)->streams->by_uuid, s->uuid, uuid.n, s);
@@ -330,7 +322,7 @@ bool stream_set_standby(struct stream *s, bool has_steps, struct str url)
     if (s->lacks_standby != has_steps && str_eq_c(url, s->standby_url))
         return false;
     s->lacks_standby = !has_steps;
-    copy_name(s->standby_url, sizeof(s->standby_url), url);
+    str_copy(s->standby_url, sizeof(s->standby_url), url);
     return true;
 }
 

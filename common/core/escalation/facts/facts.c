@@ -65,7 +65,7 @@ static bool has_same_team(const struct incident_facts *a, const struct incident_
 static int holder_cmp(const struct incident_facts *a, const struct incident_facts *b)
 {
     if (a->owner.n != b->owner.n || a->owner.n == 0)
-        return CMP(a->owner.n, b->owner.n);
+        return COMPARE(a->owner.n, b->owner.n);
     return has_same_team(a, b) && strcmp(a->owner.user, b->owner.user) == 0
                ? 0
                : strcmp(a->owner.by, b->owner.by);

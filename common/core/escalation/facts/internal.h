@@ -1,10 +1,9 @@
 /* The functions that the files of this directory share. */
 #pragma once
 
+#include "common/base/arrays.h"
 #include "common/core/escalation/facts/facts_json.h"
 #include "common/core/escalation/facts/record.h"
-
-#define CMP(a, b) (((a) > (b)) - ((a) < (b)))
 
 /* facts.c */
 /* Converts the wall times of the facts that have no monotonic time yet. */

@@ -38,9 +38,7 @@ const struct ack *ack_list_snooze(const struct ack_list *l)
         if (a->revoked)
             continue;
         newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
-        if (a->snooze_ms > 0 &&
-            (snooze == NULL || a->at_wall_ms > snooze->at_wall_ms ||
-             (a->at_wall_ms == snooze->at_wall_ms && strcmp(a->id, snooze->id) > 0)))
+        if (a->snooze_ms > 0 && (snooze == NULL || ack_cmp(a, snooze) > 0))
             snooze = a;
     }
     /* The difference is unsigned so that it cannot overflow. */
@@ -52,7 +50,7 @@ const struct ack *ack_list_snooze(const struct ack_list *l)
 
 int ack_cmp(const struct ack *a, const struct ack *b)
 {
-    return a->at_wall_ms != b->at_wall_ms ? CMP(a->at_wall_ms, b->at_wall_ms)
+    return a->at_wall_ms != b->at_wall_ms ? COMPARE(a->at_wall_ms, b->at_wall_ms)
                                           : strcmp(a->id, b->id);
 }
 
@@ -135,7 +133,8 @@ bool ack_list_merge(struct ack_list *l, const struct ack *other)
 
 int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b)
 {
-    return a->owner.n != b->owner.n ? CMP(a->owner.n, b->owner.n) : position_cmp(&a->at, &b->at);
+    return a->owner.n != b->owner.n ? COMPARE(a->owner.n, b->owner.n)
+                                    : position_cmp(&a->at, &b->at);
 }
 
 static void copy_step(struct shared_incident *to, const struct shared_incident *from)
@@ -152,14 +151,14 @@ unsigned shared_incident_merge_step(struct shared_incident *s, const struct shar
                                     int order)
 {
     const int orders[] = {order,
-                          CMP(s->step_wall_ms, other->step_wall_ms),
-                          CMP(other->at.first_round, s->at.first_round),
-                          CMP(other->at.to_assignee, s->at.to_assignee),
-                          CMP(other->at.skips_wait, s->at.skips_wait),
-                          CMP(other->at.first_paging_step, s->at.first_paging_step),
-                          CMP(other->empty_steps, s->empty_steps),
-                          CMP(other->last_silent_round, s->last_silent_round),
-                          CMP(other->low_urgency_step, s->low_urgency_step)};
+                          COMPARE(s->step_wall_ms, other->step_wall_ms),
+                          COMPARE(other->at.first_round, s->at.first_round),
+                          COMPARE(other->at.to_assignee, s->at.to_assignee),
+                          COMPARE(other->at.skips_wait, s->at.skips_wait),
+                          COMPARE(other->at.first_paging_step, s->at.first_paging_step),
+                          COMPARE(other->empty_steps, s->empty_steps),
+                          COMPARE(other->last_silent_round, s->last_silent_round),
+                          COMPARE(other->low_urgency_step, s->low_urgency_step)};
 
     if (first_difference(orders, ARRAY_SIZE(orders)) > 0)
         copy_step(s, other);
@@ -168,10 +167,10 @@ unsigned shared_incident_merge_step(struct shared_incident *s, const struct shar
 
 void shared_incident_merge_owner(struct shared_incident *s, const struct shared_incident *other)
 {
-    const int orders[] = {CMP(other->owner.n, s->owner.n), strcmp(other->owner.by, s->owner.by),
+    const int orders[] = {COMPARE(other->owner.n, s->owner.n), strcmp(other->owner.by, s->owner.by),
                           str_cmp(str_from(other->team_name), str_from(s->team_name)),
                           strcmp(other->owner.user, s->owner.user),
-                          CMP(other->owner.lap, s->owner.lap)};
+                          COMPARE(other->owner.lap, s->owner.lap)};
 
     if (first_difference(orders, ARRAY_SIZE(orders)) <= 0)
         return;
@@ -207,7 +206,7 @@ static bool merge_ends(struct incident_ends *e, const struct incident_ends *othe
 /* Returns whether the other restart is for a later lap. */
 static bool merge_restart(struct incident_restart *r, const struct incident_restart *other)
 {
-    const int orders[] = {CMP(other->lap, r->lap), CMP(other->again, r->again),
+    const int orders[] = {COMPARE(other->lap, r->lap), COMPARE(other->again, r->again),
                           strcmp(other->skip, r->skip)};
 
     if (first_difference(orders, ARRAY_SIZE(orders)) > 0) {
