@@ -54,14 +54,13 @@ static bool matches_query(const struct global *g, const struct overview_query *q
     const struct api_filter *f = &q->filter;
     struct str cause = member_edge_cause(m);
 
-    return member_holds_open(g, m) && (!q->one || m->fp == q->fp) &&
-           (f->active || member_suppressed(m)) &&
+    return m->holds_open && (!q->one || m->fp == q->fp) && (f->active || member_suppressed(m)) &&
            (f->silenced || !(m->silenced || str_starts(cause, STR("silence:")))) &&
            (f->inhibited || !str_starts(cause, STR("inhibited:"))) &&
            (f->muted || !str_starts(cause, STR("muted:"))) &&
            api_filter_labels(&f->labels, m->s.labels) &&
            (f->receiver == NULL || regex_match(f->receiver, team_of(g, m)->name)) &&
-           !member_is_duplicate(g, m, NULL);
+           !member_is_duplicate(m, NULL);
 }
 
 static uint64_t stream_hash(const struct stream *s)
@@ -120,7 +119,7 @@ static const struct member *find_member(const struct global *g, struct overview_
 {
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (stream_hash(s) == ref.v[1])
-            return member_find(g, s, ref.v[0]);
+            return member_find(s, ref.v[0]);
     }
     return NULL;
 }
@@ -155,7 +154,7 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
     const struct global *g = arg;
     const struct member *m = find_member(g, ref);
 
-    if (m == NULL || !member_holds_open(g, m))
+    if (m == NULL || !m->holds_open)
         return false;
     json_open_object(w);
     JSON_PUT(w, KV_HEX("fingerprint", m->fp));

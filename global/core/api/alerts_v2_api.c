@@ -124,8 +124,8 @@ static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
         if (b->n >= SLICE_BYTES || n >= SLICE_MEMBERS_MAX)
             return false;
         l->at.next = member_next(m);
-        if (!member_holds_open(g, m) || !matchers_match(&l->filters, m->s.labels) ||
-            member_is_duplicate(g, m, NULL))
+        if (!m->holds_open || !matchers_match(&l->filters, m->s.labels) ||
+            member_is_duplicate(m, NULL))
             continue;
         buf_add_char(b, l->needs_comma ? ',' : '\n');
         l->needs_comma = true;

@@ -77,15 +77,14 @@ size_t bulk_actions_count(const struct global *g)
 
 /* ---- Selecting incidents ---- */
 
-static bool has_matching_alert(const struct global *g, const struct incident *i,
-                               const struct matchers *matchers)
+static bool has_matching_alert(const struct incident *i, const struct matchers *matchers)
 {
     const struct member *m;
 
     if (i->system != NULL)
         return matchers_match(matchers, i->system->labels);
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (member_holds_open(g, m) && matchers_match(matchers, m->s.labels))
+        if (m->holds_open && matchers_match(matchers, m->s.labels))
             return true;
     }
     return false;
@@ -102,7 +101,7 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
         if (i->resolved || (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) ||
             (w->site.n > 0 && !incident_has_site(i, w->site)) ||
             !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
-            !has_matching_alert(g, i, &w->matchers))
+            !has_matching_alert(i, &w->matchers))
             continue;
         if (n < BULK_INCIDENTS_MAX)
             ret[n] = i;

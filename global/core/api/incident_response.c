@@ -59,7 +59,7 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
             inhibition_put_sources(w, i);
         return;
     }
-    while (m != NULL && !member_holds_open(g, m))
+    while (m != NULL && !m->holds_open)
         m = TAILQ_NEXT(m, incident_link);
     if (m == NULL && i->system == NULL)
         return;
@@ -75,7 +75,7 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
 
 /* Returns the highest severity of the incident's alerts, including suppressed alerts, which
  * escalation ignores. While the incident is open, only alerts that hold it open count. */
-static unsigned severity_with_suppressed(const struct global *g, const struct incident *i)
+static unsigned severity_with_suppressed(const struct incident *i)
 {
     unsigned max = SEVERITY_NONE;
     const struct member *m;
@@ -83,7 +83,7 @@ static unsigned severity_with_suppressed(const struct global *g, const struct in
     TAILQ_FOREACH (m, &i->members, incident_link) {
         unsigned severity = severity_of(labels_get(m->s.labels, STR("severity")));
 
-        if ((i->resolved || member_holds_open(g, m)) && severity > max)
+        if ((i->resolved || m->holds_open) && severity > max)
             max = severity;
         if (max == SEVERITY_CRITICAL)
             break;
@@ -99,7 +99,7 @@ static unsigned severity_shown(const struct global *g, const struct incident *i)
 
     if (i->resolved && severity == SEVERITY_NONE)
         severity = i->severity_paged;
-    return severity != SEVERITY_NONE ? severity : severity_with_suppressed(g, i);
+    return severity != SEVERITY_NONE ? severity : severity_with_suppressed(i);
 }
 
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
@@ -143,7 +143,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
                  KV_TIME("snoozed_until", ack_snooze_end_wall_ms(g, snooze)));
     JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
     if (i->new_alerts.n > 0)
-        json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(g, i));
+        json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(i));
     json_put_finite_time(w, "next_step_at", due);
     if (ack_ends != TIME_NEVER)
         json_put_time(w, "ack_ends_at",
@@ -156,41 +156,40 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
 
 /* Ranks one edge's report of an alert. If several edges of a site report the same alert, the report
  * with the highest rank represents it. */
-static int report_rank(const struct global *g, const struct member *m)
+static int report_rank(const struct member *m)
 {
-    if (!member_holds_open(g, m))
+    if (!m->holds_open)
         return m->s.firing ? 0 : 1;
     return 2 + (member_stale(m) ? 0 : 1) + (member_suppressed(m) ? 0 : 2);
 }
 
-static bool is_duplicate(const struct global *g, const struct member *m)
+static bool is_duplicate(const struct member *m)
 {
-    int rank = report_rank(g, m);
+    int rank = report_rank(m);
     bool earlier_edge = true;
     const struct stream *s;
 
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *other = member_find(g, s, m->fp);
+        const struct member *other = member_find(s, m->fp);
 
         if (other == m)
             earlier_edge = false;
         else if (other != NULL && other->incident == m->incident &&
-                 (report_rank(g, other) > rank || (earlier_edge && report_rank(g, other) == rank)))
+                 (report_rank(other) > rank || (earlier_edge && report_rank(other) == rank)))
             return true;
     }
     return false;
 }
 
-static void add_member(struct json_writer *w, const struct global *g, const struct member *m,
-                       bool duplicate)
+static void add_member(struct json_writer *w, const struct member *m, bool duplicate)
 {
     json_open_object(w);
-    JSON_PUT(
-        w, KV("site", member_site(m)), KV("node", m->stream->node), KV_HEX("fingerprint", m->fp),
-        KV("state", member_stale(m) ? STR("stale")
-                    : m->s.firing   ? STR("firing")
-                                    : STR("resolved")),
-        kv_bool("holds_open", member_holds_open(g, m)), KV("suppressed", member_edge_cause(m)));
+    JSON_PUT(w, KV("site", member_site(m)), KV("node", m->stream->node),
+             KV_HEX("fingerprint", m->fp),
+             KV("state", member_stale(m) ? STR("stale")
+                         : m->s.firing   ? STR("firing")
+                                         : STR("resolved")),
+             kv_bool("holds_open", m->holds_open), KV("suppressed", member_edge_cause(m)));
     json_put_flag(w, "duplicate", duplicate);
     if (m->incident != NULL && incident_has_ack(m->incident))
         json_put_bool(w, "covered", m->covered);
@@ -211,14 +210,14 @@ static enum relevance relevance_of(const struct member *m)
 }
 
 /* If there are too many alerts, the least relevant ones are left out. */
-static void add_members(struct json_writer *w, const struct global *g, const struct incident *i)
+static void add_members(struct json_writer *w, const struct incident *i)
 {
     const struct member *m;
     size_t all = 0, alerts = 0, shown = 0, room[RELEVANCES] = {0};
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
         all++;
-        room[relevance_of(m)] += !is_duplicate(g, m);
+        room[relevance_of(m)] += !is_duplicate(m);
     }
     for (size_t n = 0; n < RELEVANCES; n++) {
         alerts += room[n];
@@ -228,16 +227,16 @@ static void add_members(struct json_writer *w, const struct global *g, const str
     }
     json_key_array(w, "members");
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (room[relevance_of(m)] == 0 || is_duplicate(g, m))
+        if (room[relevance_of(m)] == 0 || is_duplicate(m))
             continue;
         room[relevance_of(m)]--;
-        add_member(w, g, m, false);
+        add_member(w, m, false);
     }
     for (m = TAILQ_FIRST(&i->members); m != NULL && shown < MEMBERS_SHOWN_MAX;
          m = TAILQ_NEXT(m, incident_link)) {
-        if (!is_duplicate(g, m))
+        if (!is_duplicate(m))
             continue;
-        add_member(w, g, m, true);
+        add_member(w, m, true);
         shown++;
     }
     json_close_array(w);
@@ -360,7 +359,7 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     if (!i->resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
         json_put_str(w, "unreachable_node", pager_unreachable_node(g));
     add_owner(w, g, i);
-    add_members(w, g, i);
+    add_members(w, i);
     if (!link_authenticated_request(g))
         inhibition_put_targets(w, i);
     add_acks(w, i);

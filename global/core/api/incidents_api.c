@@ -314,8 +314,7 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
         return;
     }
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (member_holds_open(g, m) && !member_stale(m) && !member_is_from_sender(m) &&
-            !body.force) {
+        if (m->holds_open && !member_stale(m) && !member_is_from_sender(m) && !body.force) {
             out_reply_error(out, r->id, 409,
                             "an alert is still firing at site " STR_FMT
                             "; use the force option to resolve the incident anyway",

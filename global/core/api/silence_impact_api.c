@@ -94,7 +94,7 @@ static bool affects_incident(const struct global *g, const struct silence *s,
         return matchers_match(&s->sets[0], i->system->labels) &&
                silence_covers_team(node_config(g), s, incident_team_for(g, i, i->system->labels));
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (member_holds_open(g, m) && matchers_match(&s->sets[0], m->s.labels) &&
+        if (m->holds_open && matchers_match(&s->sets[0], m->s.labels) &&
             silence_covers_team(node_config(g), s, incident_team_for(g, i, m->s.labels)))
             return true;
     }

@@ -295,7 +295,7 @@ static bool has_room_for(const struct global *g, const struct stream *s, const s
         const struct batch_row *row = &b->rows[i];
 
         added += row->kind->apply == apply_episode && (row->state.firing || limit == 0) &&
-                 member_find(g, s, row->fp) == NULL;
+                 member_find(s, row->fp) == NULL;
     }
     for (const struct stream *it = stream_first(g); it != NULL && added > 0; it = stream_next(it))
         firing += it->firing_n;
@@ -365,7 +365,7 @@ static bool is_outdated_resend(const struct global *g, struct stream *s,
 
     if (row->was_epoch == 0 || !row->state.firing)
         return false;
-    m = member_find(g, s, row->fp);
+    m = member_find(s, row->fp);
     if (m != NULL && m->s.firing)
         return false;
     if (m != NULL &&
@@ -527,7 +527,7 @@ void ingest_free(struct global *g)
 static bool is_history(const struct global *g, const struct stream *s, const struct relay_row *row)
 {
     return !row->state.firing && row->state.resolved_age_ms >= node_config(g)->reopen_window_ms &&
-           member_find(g, s, row->fp) == NULL;
+           member_find(s, row->fp) == NULL;
 }
 
 bool ingest_relayed(struct global *g, struct stream *s, const struct relay_stream *from,

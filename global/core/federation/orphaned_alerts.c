@@ -16,9 +16,9 @@ static bool is_absent_peer(const struct stream *other, const struct stream *s)
     return other->firing_n > 0 && !stream_connected(other) && stream_same_group(other, s);
 }
 
-static bool is_orphaned(const struct global *g, const struct member *m, const struct stream *s)
+static bool is_orphaned(const struct member *m, const struct stream *s)
 {
-    const struct member *same = member_find(g, s, m->fp);
+    const struct member *same = member_find(s, m->fp);
 
     return m->holds_open && m->incident != NULL && (same == NULL || !same->s.firing);
 }
@@ -28,7 +28,7 @@ static int64_t missed_resolve_age_ms(const struct global *g, const struct member
 {
     if (!m->s.firing || m->holds_open || !member_is_from_sender(m))
         return -1;
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (!same->s.firing && same->s.ends_wall_ms > 0 &&
             same->s.ends_wall_ms == m->ended_elsewhere_wall_ms)
             return node_now(g).wall_ms - min_i64(same->s.ends_wall_ms, same->changed_wall_ms);
@@ -51,7 +51,7 @@ void orphans_ask(const struct global *g, const struct stream *s, struct json_wri
              m = TAILQ_NEXT(m, stream_link)) {
             int64_t ago_ms = other == s ? missed_resolve_age_ms(g, m) : -1;
 
-            if (ago_ms < 0 && !is_orphaned(g, m, s))
+            if (ago_ms < 0 && !is_orphaned(m, s))
                 continue;
             if (n++ == 0)
                 json_key_array(w, "orphaned");
@@ -102,12 +102,12 @@ void orphans_read_answers(struct global *g, const struct stream *s,
             !str_to_hex_u64(text, &fp))
             continue;
         TAILQ_FOREACH (other, &s->site->streams, site_link) {
-            struct member *m = is_absent_peer(other, s) ? member_find(g, other, fp) : NULL;
+            struct member *m = is_absent_peer(other, s) ? member_find(other, fp) : NULL;
 
             if (m == NULL)
                 continue;
             m->peer_silence_ends_mono_ms = 0;
-            if (is_orphaned(g, m, s))
+            if (is_orphaned(m, s))
                 apply_answer(g, m, for_ms, ago_ms, out);
         }
     }

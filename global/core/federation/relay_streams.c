@@ -225,7 +225,7 @@ static void apply_contact(struct global *g, struct stream *s, const struct relay
 static void apply_override(struct global *g, const struct stream *s, const struct relay_override *o,
                            struct out *out)
 {
-    struct member *m = member_find(g, s, o->fp);
+    struct member *m = member_find(s, o->fp);
 
     if (m == NULL || !m->holds_open || m->s.epoch != o->epoch || m->s.seq != o->seq)
         return;

@@ -94,7 +94,7 @@ void ack_coverage_update_member(struct global *g, struct incident *i, struct mem
             facts_age_answer(&i->facts, a, false, false);
     }
     update_member(g, i, m);
-    for (struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->incident == i && !p->covered)
             update_member(g, i, p);
     }
@@ -181,7 +181,7 @@ bool ack_coverage_is_complete(const struct incident *i)
     return true;
 }
 
-size_t ack_coverage_uncovered_count(const struct global *g, const struct incident *i)
+size_t ack_coverage_uncovered_count(const struct incident *i)
 {
     const struct member *m;
     size_t n = 0;
@@ -189,6 +189,6 @@ size_t ack_coverage_uncovered_count(const struct global *g, const struct inciden
     if (i->new_alerts.n == 0)
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link)
-        n += m->new_alerts && !member_is_duplicate(g, m, i);
+        n += m->new_alerts && !member_is_duplicate(m, i);
     return n;
 }

@@ -46,7 +46,7 @@ const struct person *ack_coverage_user_to_page(const struct global *g, const str
 bool ack_coverage_is_complete(const struct incident *i);
 /* Returns the number of firing alerts that no ack covers. An alert that several edges of a site
  * report counts once. */
-size_t ack_coverage_uncovered_count(const struct global *g, const struct incident *i);
+size_t ack_coverage_uncovered_count(const struct incident *i);
 
 /* Transfers the state of member `m` to the given episode of stream `heir`, which continues the same
  * alert. If `m` was acknowledged or paged for, that episode counts as acknowledged or paged for

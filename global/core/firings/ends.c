@@ -11,22 +11,21 @@
 
 /* A set with an episode that is still firing is newer than every gap, even if its node had not
  * learned of them. */
-static bool has_firing_episode(const struct global *g, const struct incident *i,
-                               const struct firing_set *s)
+static bool has_firing_episode(const struct incident *i, const struct firing_set *s)
 {
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (member_episode_is_in_set(m, s) && !member_is_contradicted(g, m) &&
+        if (member_episode_is_in_set(m, s) && !member_is_contradicted(m) &&
             (m->stream->unreachable_pager[0] == '\0' || i->firing_sites.n == 1))
             return true;
     }
     return false;
 }
 
-bool ends_include(const struct global *g, const struct incident *i, const struct member *m)
+bool ends_include(const struct incident *i, const struct member *m)
 {
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->holds_open && p->s.starts_wall_ms == m->s.starts_wall_ms &&
             p->firing.episode.from_mono_ms > m->firing.previous.to_mono_ms &&
             stream_cursors_has(&i->ends.rows, p->stream->uuid, p->s.epoch, p->firing.last.episode))
@@ -45,25 +44,24 @@ static bool has_named_alert(const struct incident *i, const struct member *m)
 }
 
 /* Returns whether any fact is about an episode that is firing, as any edge has reported it. */
-static bool has_current_facts(const struct global *g, const struct incident *i,
-                              const struct member *first)
+static bool has_current_facts(const struct incident *i, const struct member *first)
 {
     VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (has_firing_episode(g, i, &message->firings))
+        if (has_firing_episode(i, &message->firings))
             return true;
     }
-    return incident_has_paged_or_acked(i, first) || ends_include(g, i, first) ||
-           has_firing_episode(g, i, &(struct firing_set){.rows = i->notified_known});
+    return incident_has_paged_or_acked(i, first) || ends_include(i, first) ||
+           has_firing_episode(i, &(struct firing_set){.rows = i->notified_known});
 }
 
-void ends_find_earlier(const struct global *g, struct incident *i)
+void ends_find_earlier(struct incident *i)
 {
     struct incident_activity *a = &i->activity;
     const struct member *m = TAILQ_FIRST(&i->members);
 
     if (!a->may_lack_beginning || m == NULL || (i->at.step < 0 && i->acks.n == 0))
         return;
-    if (has_current_facts(g, i, m))
+    if (has_current_facts(i, m))
         a->may_lack_beginning = false;
     else if (a->mirror_ended_mono_ms != LONG_AGO_MS ||
              (a->alert_ended_mono_ms != LONG_AGO_MS && has_named_alert(i, m)))
@@ -87,7 +85,7 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
                  bool notified)
 {
     const struct member *m = gap->ended_by;
-    bool is_known = m != NULL && ends_include(g, i, m);
+    bool is_known = m != NULL && ends_include(i, m);
     struct gap_fact fact = {.is_known = is_known,
                             .notified = notified,
                             .ended_wall_ms =
@@ -107,19 +105,19 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
     }
     facts_add_gap(&i->facts, &fact);
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && has_firing_episode(g, i, &a->firings))
+        if (!a->revoked && has_firing_episode(i, &a->firings))
             (void)facts_answer_follows(&i->facts, a, i->ends.gaps);
     }
     VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (notified && has_firing_episode(g, i, &message->firings))
+        if (notified && has_firing_episode(i, &message->firings))
             facts_message_follows_gaps(&i->facts, message);
     }
-    if (has_firing_episode(g, i, &(struct firing_set){.rows = i->notified_known}))
+    if (has_firing_episode(i, &(struct firing_set){.rows = i->notified_known}))
         facts_run_follows_gaps(&i->facts);
     incident_changed(g, i);
 }
 
-bool ends_apply_to_acks(const struct global *g, struct incident *i)
+bool ends_apply_to_acks(struct incident *i)
 {
     bool changed = false;
 
@@ -128,7 +126,7 @@ bool ends_apply_to_acks(const struct global *g, struct incident *i)
         bool outlived = a->gaps < i->ends.gaps, lapsed = a->gaps < i->ends.notified;
 
         if (a->revoked || (a->outlived == outlived && a->lapsed == lapsed) ||
-            (outlived && has_firing_episode(g, i, &a->firings)))
+            (outlived && has_firing_episode(i, &a->firings)))
             continue;
         facts_age_answer(&i->facts, a, outlived, lapsed);
         changed = true;
@@ -136,10 +134,9 @@ bool ends_apply_to_acks(const struct global *g, struct incident *i)
     return changed;
 }
 
-bool message_has_ended(const struct global *g, const struct incident *i,
-                       const struct message_fact *m)
+bool message_has_ended(const struct incident *i, const struct message_fact *m)
 {
-    return m->gaps < i->ends.notified && !has_firing_episode(g, i, &m->firings);
+    return m->gaps < i->ends.notified && !has_firing_episode(i, &m->firings);
 }
 
 bool acks_need_renewal(const struct incident *i)

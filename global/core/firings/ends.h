@@ -12,16 +12,15 @@
 void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
                  bool notified);
 /* Returns whether a node has recorded the gap before the member's last episode. */
-bool ends_include(const struct global *g, const struct incident *i, const struct member *m);
+bool ends_include(const struct incident *i, const struct member *m);
 /* M1: if the facts from other nodes concern only episodes before the one for which this node opened
  * the incident, opens the gap in between. */
-void ends_find_earlier(const struct global *g, struct incident *i);
+void ends_find_earlier(struct incident *i);
 /* Marks the acknowledgements as outlived or lapsed. Returns whether any has changed. */
-bool ends_apply_to_acks(const struct global *g, struct incident *i);
+bool ends_apply_to_acks(struct incident *i);
 
 /* Returns whether the firings that the message named have all ended. */
-bool message_has_ended(const struct global *g, const struct incident *i,
-                       const struct message_fact *m);
+bool message_has_ended(const struct incident *i, const struct message_fact *m);
 /* Returns whether the incident's acks will end unless a user acknowledges it again. */
 bool acks_need_renewal(const struct incident *i);
 /* Returns whether the acks end immediately, because all of them have lapsed. */

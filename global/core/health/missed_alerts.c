@@ -133,9 +133,9 @@ static int64_t duration_ms(const struct member *m)
 }
 
 /* An edge that reconnects later than its peer must not raise a second alarm. */
-static bool was_reported_by_peer(const struct global *g, const struct member *m)
+static bool was_reported_by_peer(const struct member *m)
 {
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (!p->s.firing && duration_ms(p) >= FIRST_PAGE_MS &&
             p->firing.episode.to_mono_ms > m->firing.episode.from_mono_ms)
             return true;
@@ -183,7 +183,7 @@ void missed_alerts_note(struct global *g, const struct member *m, struct out *ou
     struct missed_alerts *t = node_modules(g)->missed_alerts;
     struct missed *x;
 
-    if (!could_not_page(m) || duration_ms(m) < FIRST_PAGE_MS || was_reported_by_peer(g, m))
+    if (!could_not_page(m) || duration_ms(m) < FIRST_PAGE_MS || was_reported_by_peer(m))
         return;
     struct subject subject = subject_of(g, m, out_arena(out));
     uint64_t firing_id = standby_site_firing_id(member_site(m), m->fp, m->s.starts_wall_ms);

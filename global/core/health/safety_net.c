@@ -316,7 +316,7 @@ static void check_member(struct global *g, struct safety_net *t, struct member *
     alarm = find_alarm(t, m->incident);
     if (!is_overdue(g, m, alarm != NULL && alarm->restored && m->opened_mono_ms == 0))
         return;
-    t->counted += !member_is_duplicate(g, m, m->incident);
+    t->counted += !member_is_duplicate(m, m->incident);
     if (alarm != NULL)
         alarm->confirmed = true;
     else if (t->alarms.n < SAFETY_NET_ALARMS_MAX)

@@ -137,7 +137,7 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         int64_t began_ms = m->firing.episode.from_mono_ms;
 
-        if (member_is_contradicted(g, m)) {
+        if (member_is_contradicted(m)) {
             is_disputed |= !m->doubted && stream_connected(m->stream);
         } else if (m->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1) {
             stale_heard_ms = max_i64(stale_heard_ms, m->stream->last_heard_mono_ms);

@@ -131,9 +131,8 @@ bool incident_add_site(struct incident *i, struct str site)
     return true;
 }
 
-void incident_log(struct global *g, const struct incident *i, struct out *out, const char *cause)
+void incident_log(const struct incident *i, struct out *out, const char *cause)
 {
-    (void)g;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_INCIDENT,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -207,7 +206,7 @@ const struct team *incident_expected_owner(const struct global *g, const struct 
     TAILQ_FOREACH (m, &i->members, incident_link) {
         const struct team *t;
 
-        if (!member_holds_open(g, m))
+        if (!m->holds_open)
             continue;
         t = team_owner(node_config(g), m->s.labels);
         if (t == current)

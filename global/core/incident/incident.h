@@ -236,7 +236,7 @@ bool incident_add_site(struct incident *i, struct str site);
 /* Looks up the incident's team and rule by name in the current configuration, and updates `team`
  * and `rule`. */
 void incident_bind(struct global *g, struct incident *i);
-void incident_log(struct global *g, const struct incident *i, struct out *out, const char *cause);
+void incident_log(const struct incident *i, struct out *out, const char *cause);
 
 /* Adds to `k` the rows that this node has received from each stream that has a member in the
  * incident. A member's own row is added separately if it has overtaken earlier rows of its

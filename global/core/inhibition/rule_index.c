@@ -263,9 +263,9 @@ static struct labels system_labels(struct rule_index *ix, struct labels l)
 /* Returns whether another edge of the site has resolved the alert. An unreachable edge's copy keeps
  * the incident open, which is safe, but it must not keep other incidents from paging. An alert that
  * only timed out at the other edge counts once its own edge is silent. */
-static bool is_outdated(const struct global *g, const struct member *m)
+static bool is_outdated(const struct member *m)
 {
-    return (m->doubted && member_stale(m)) || member_resolved_elsewhere(g, m) != NULL;
+    return (m->doubted && member_stale(m)) || member_resolved_elsewhere(m) != NULL;
 }
 
 void rule_index_update(const struct global *g, struct rule_index *ix, struct index_entry *e,
@@ -288,7 +288,7 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
         if (member_suppressed(m))
             continue;
         has_audible = true;
-        if (!is_outdated(g, m))
+        if (!is_outdated(m))
             add_source_alert(ix, e, m->s.labels);
         is_target = is_target && add_target_alert(ix, e, m->s.labels);
     }

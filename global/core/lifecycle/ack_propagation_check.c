@@ -26,7 +26,7 @@ static const struct member *next_unreached(const struct global *g, const struct 
 
     for (; m != NULL; m = TAILQ_NEXT(m, incident_link)) {
         if ((seen != NULL && seen->site == m->stream->site && stream_same_group(seen, m->stream)) ||
-            !(member_holds_open(g, m) || may_return) || member_suppressed(m))
+            !(m->holds_open || may_return) || member_suppressed(m))
             continue;
         /* Skip further members of this group, because thousands of members come from a few groups.
          */

@@ -82,7 +82,7 @@ static void apply_new_ack(struct global *g, struct incident *i, struct ack *answ
     }
     ack_log(i, a, cause, out);
     incident_add_entry_once(g, i, out, "acknowledged", str_from(a->user), comment, id);
-    incident_log(g, i, out, "acked");
+    incident_log(i, out, "acked");
     pages_drop(g, i, "acked", out);
     incident_changed(g, i);
 }

@@ -26,10 +26,10 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
 
 /* Returns whether `known` includes the member's current firing, as reported by any edge of its
  * site. */
-static bool was_known(const struct global *g, const struct member *m,
-                      const struct stream_cursors *known, int64_t resolved_wall_ms)
+static bool was_known(const struct member *m, const struct stream_cursors *known,
+                      int64_t resolved_wall_ms)
 {
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same->incident == m->incident && member_start_wall_ms(m) <= resolved_wall_ms &&
             stream_cursors_has(known, same->stream->uuid, same->joined.epoch, same->joined.episode))
             return true;
@@ -47,8 +47,8 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
     TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!member_holds_open(g, m) || (known != NULL ? was_known(g, m, known, since_wall_ms)
-                                                       : m->s.first_seen_wall_ms <= since_wall_ms))
+        if (!m->holds_open || (known != NULL ? was_known(m, known, since_wall_ms)
+                                             : m->s.first_seen_wall_ms <= since_wall_ms))
             continue;
         lifecycle_join(g, m, out);
         member_put(g, m, out);
@@ -72,7 +72,7 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
     TAILQ_FOREACH_SAFE (m, &other->members, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!member_holds_open(g, m) ||
+        if (!m->holds_open ||
             !(is_later ? forced_alerts_match_exactly(i, m) : forced_alerts_contain(i, m)))
             continue;
         lifecycle_join(g, m, out);

@@ -96,7 +96,7 @@ int64_t generation_gap_ms(const struct global *g, const struct incident *last,
     if (m == NULL)
         return node_now(g).mono_ms - last->resolved_mono_ms;
     if (incident_has_paged_or_acked(last, m) || unrelayed_firing_peer(g, last).n > 0 ||
-        ends_include(g, last, m) ||
+        ends_include(last, m) ||
         (last->reopenings.last_wall_ms > incident_end_wall_ms(last) &&
          is_same_firing(last->reopenings.last_wall_ms, member_start_wall_ms(m))))
         return 0;

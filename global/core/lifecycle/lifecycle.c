@@ -53,7 +53,7 @@ static void record_change(struct global *g, struct incident *i, const char *chan
                           struct str text, struct out *out)
 {
     incident_add_entry(g, i, out, change, who, text);
-    incident_log(g, i, out, change);
+    incident_log(i, out, change);
     incident_changed(g, i);
 }
 
@@ -107,7 +107,7 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
     generation_reuse(g, i);
     /* This is not added to the timeline, because the earlier incident is not part of the new one's
      * history. */
-    incident_log(g, i, out, "begun anew");
+    incident_log(i, out, "begun anew");
     lifecycle_reopen(g, i, out);
     return i;
 }
@@ -229,7 +229,7 @@ static void review_coverage(struct global *g, struct member *m, struct out *out)
 
     ack_coverage_update_member(g, i, m);
     if (was_acked != incident_acked(i) && !i->resolved) {
-        incident_log(g, i, out, was_acked ? "uncovered" : "covered");
+        incident_log(i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);
     }
 }
@@ -242,7 +242,7 @@ void incident_affect_site(struct global *g, struct incident *i, struct str site,
         incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
         /* Unlike other timeline entries, a new site does not bypass the throttle. */
         i->throttle.urgent = urgent;
-        incident_log(g, i, out, "joined");
+        incident_log(i, out, "joined");
     }
 }
 
@@ -291,11 +291,11 @@ static void move_firing_members(struct global *g, struct incident *i, struct inc
     struct member *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &old->members, incident_link, next) {
-        if (!member_holds_open(g, m))
+        if (!m->holds_open)
             continue;
         incident_remove_member(m);
         add_member(g, i, m, out);
-        m->carried_over = member_resolved_elsewhere(g, m) != NULL;
+        m->carried_over = member_resolved_elsewhere(m) != NULL;
         member_put(g, m, out);
     }
 }
@@ -337,7 +337,7 @@ static bool may_record_gap(const struct global *g, const struct incident *i, con
         if ((*p)->last_sent == NOTICE_RESOLVED && (*p)->reopened_n < (*p)->page_count)
             return true;
     }
-    return node_config(g)->nodes_n <= 1 || m->stream->site->duty || ends_include(g, i, m) ||
+    return node_config(g)->nodes_n <= 1 || m->stream->site->duty || ends_include(i, m) ||
            pager_role(g, i) == PAGER_SELF;
 }
 
@@ -352,11 +352,11 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
         gaps_close(i, gap->to_mono_ms);
     } else if (is_long) {
         gaps_close(i, gap->to_mono_ms);
-        if (!incident_has_paged_or_acked(i, m) && !ends_include(g, i, m))
+        if (!incident_has_paged_or_acked(i, m) && !ends_include(i, m))
             replace_with_next_generation(g, i, gap, out);
     } else if (may_record_gap(g, i, m)) {
         gaps_close(i, gap->to_mono_ms);
-        if (!ends_include(g, i, m))
+        if (!ends_include(i, m))
             ends_record(g, i, gap, !gap->is_partial && ends_firings(g, i, gap->longest_ms));
         if (i->reopened_mono_ms < gap->to_mono_ms)
             i->reopened_mono_ms = node_now(g).mono_ms;
@@ -368,12 +368,12 @@ void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
     struct incident_gap gap = {.ended_by = NULL};
 
     if (!i->resolved) {
-        ends_find_earlier(g, i);
+        ends_find_earlier(i);
         gap = gaps_find(g, i);
     }
     if (gap.longest_ms > 0)
         judge_gap(g, i, &gap, out);
-    if (ends_apply_to_acks(g, i))
+    if (ends_apply_to_acks(i))
         ack_coverage_review(g, i);
 }
 
@@ -410,7 +410,7 @@ static struct incident *forced_at_peer(const struct global *g, const struct memb
 
     if (member_is_from_sender(m))
         return NULL;
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         struct incident *i = p->incident;
         int64_t gap_ms =
             member_gap_ms(m, p->s.ends_wall_ms, began_ms - p->firing.episode.to_mono_ms);
@@ -442,7 +442,7 @@ static struct incident *forced_original(const struct global *g, const struct ded
     }
     if (forced_alerts_match_exactly(previous, m))
         return previous;
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same != m && is_first_report && (m->s.is_copy || stream_connected(same->stream)) &&
             same->holds_open && same->incident != NULL && same->incident->forced &&
             same->s.starts_wall_ms == m->s.starts_wall_ms)
@@ -546,7 +546,7 @@ static void note_missed_firing(struct global *g, struct member *m, struct out *o
             &(struct incident_gap){.ended_by = m, .to_mono_ms = m->firing.episode.from_mono_ms},
             ends_firings(g, i, pause_ms));
     gaps_add_episode(i, m->firing.episode);
-    if (ends_include(g, i, m))
+    if (ends_include(i, m))
         gaps_close(i, m->firing.episode.to_mono_ms);
     i->ended_wall_ms = m->s.ends_wall_ms;
     i->resolved_mono_ms = max_i64(i->resolved_mono_ms, m->firing.episode.to_mono_ms);
@@ -578,7 +578,7 @@ static void note_stop(const struct global *g, struct member *m)
         m->stopped_mono_ms = m->incident->resolved_mono_ms;
     else if (m->holds_open ? !member_suppressed(m) : m->was_audible || m->stopped_mono_ms > now_ms)
         m->stopped_mono_ms = m->holds_open ? 0 : max_i64(now_ms, member_doubt_until_mono(g, m));
-    for (struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->stopped_mono_ms > now_ms)
             p->stopped_mono_ms = max_i64(now_ms, member_doubt_until_mono(g, p));
     }
@@ -605,7 +605,7 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     case MEMBER_UNSUPPRESSED:
     case MEMBER_REFRESHED:
     case MEMBER_SUPPRESSED:
-        if (m->incident == NULL && member_holds_open(g, m))
+        if (m->incident == NULL && m->holds_open)
             lifecycle_join(g, m, out);
         break;
     case MEMBER_RESOLVED:

@@ -54,7 +54,7 @@ static void restore_activity(const struct global *g, struct incident *i)
 static void reopen_lost_incidents(struct global *g, struct out *out)
 {
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (m->incident == NULL && member_holds_open(g, m)) {
+        if (m->incident == NULL && m->holds_open) {
             lifecycle_join(g, m, out);
             member_put(g, m, out);
         }

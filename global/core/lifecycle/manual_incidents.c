@@ -71,7 +71,7 @@ static void open_incident(struct global *g, struct incident *i, struct str title
                                                 .who = creator_of(i),
                                                 .text = title,
                                                 .id = creation_id(i)});
-    incident_log(g, i, out, "opened");
+    incident_log(i, out, "opened");
     if (strcmp(to.kind, "team") != 0)
         assign(g, i, to);
     actions_merge_mirrors(g, i, out);

@@ -87,7 +87,7 @@ void owner_changed(struct global *g, struct incident *i, struct str previous_tea
                                 arena_fmt(out_arena(out), "%lu/%s", i->owner.n, i->owner.by));
     owner_apply_silences(g, i);
     lifecycle_bind(g, i);
-    incident_log(g, i, out, "owner");
+    incident_log(i, out, "owner");
     incident_changed(g, i);
 }
 

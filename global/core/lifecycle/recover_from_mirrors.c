@@ -59,7 +59,7 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     incident_add_entry(
         g, i, out, "resolved", STR_EMPTY,
         STR("this node had lost the incident and recovered it from the other nodes"));
-    incident_log(g, i, out, "recovered");
+    incident_log(i, out, "recovered");
     actions_merge_mirrors(g, i, out);
     incident_changed(g, i);
     return i;
@@ -146,7 +146,7 @@ static void recover_missed(struct global *g, struct dedup *d, const struct incid
 
     VEC_EACH (&remote->sites, char *, site) {
         TAILQ_FOREACH (s, &site_find(g, str_from(*site))->streams, site_link) {
-            struct member *m = member_find(g, s, d->missed_fp);
+            struct member *m = member_find(s, d->missed_fp);
 
             if (m == NULL || m->s.firing || m->s.ends_wall_ms < remote->opened_wall_ms ||
                 stream_cursors_has(&remote->notified_known, s->uuid, m->s.epoch, m->s.seq))

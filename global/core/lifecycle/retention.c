@@ -127,7 +127,7 @@ static void purge_members(struct global *g, struct out *out)
         m = member_first_resolved(g);
         if (m == NULL || m == kept)
             break;
-        if (member_is_firing_elsewhere(g, m)) {
+        if (member_is_firing_elsewhere(m)) {
             if (kept == NULL)
                 kept = m;
             member_requeue_resolved(g, m);

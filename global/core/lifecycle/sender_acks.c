@@ -16,11 +16,11 @@ static int64_t trigger_wall_ms(const struct member *m)
 }
 
 /* Returns when the alert was acknowledged according to the site's best-informed edge, or 0. */
-static int64_t acked_wall_ms(const struct global *g, const struct member *m)
+static int64_t acked_wall_ms(const struct member *m)
 {
     int64_t acked = 0, triggered = 0;
 
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (!same->holds_open)
             continue;
         acked = max_i64(acked, sender_ack_wall_ms(same->s.annotations));
@@ -35,7 +35,7 @@ static void acknowledge_if_complete(struct global *g, struct incident *i, struct
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        int64_t wall_ms = member_is_from_sender(m) ? acked_wall_ms(g, m) : 0;
+        int64_t wall_ms = member_is_from_sender(m) ? acked_wall_ms(m) : 0;
 
         if (wall_ms == 0)
             return;

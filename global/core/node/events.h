@@ -33,10 +33,10 @@ enum member_change {
     MEMBER_REFRESHED,    /* A newer row has the same state, but its strings may have changed. */
     MEMBER_SUPPRESSED,   /* The firing alert became suppressed. m->s.suppressed has the cause. */
     MEMBER_UNSUPPRESSED, /* The firing alert stopped being suppressed. */
-    /* member_holds_open became false, although the member's stream has not reported a
+    /* `holds_open` became false, although the member's stream has not reported a
      * resolution. */
     MEMBER_RELEASED,
-    /* member_holds_open became true again, because the member's stream has reconnected. */
+    /* `holds_open` became true again, because the member's stream has reconnected. */
     MEMBER_HELD
 };
 

@@ -98,14 +98,13 @@ static int64_t unrecorded_page_wall_ms(const struct global *g, const struct inci
 
 /* ---- deciding whether the answer applies ---- */
 
-static struct answer_scope scope_of_fact(const struct global *g, const struct incident *i,
-                                         const struct message_fact *m)
+static struct answer_scope scope_of_fact(const struct incident *i, const struct message_fact *m)
 {
     struct answer_scope ret = {.message = m, .sent_wall_ms = m->sent_wall_ms};
 
     if (m->owner < i->owner.n && (i->owner.lap > 0 || i->owner.user[0] != '\0'))
         ret.outdated = REASSIGNED;
-    else if (message_has_ended(g, i, m))
+    else if (message_has_ended(i, m))
         ret.outdated = FIRED_AGAIN;
     return ret;
 }
@@ -131,7 +130,7 @@ struct answer_scope answer_scope(const struct global *g, const struct incident *
 
     if (ref.sent_wall_ms != 0) {
         m = quoted_message(i, ref);
-        return m != NULL ? scope_of_fact(g, i, m)
+        return m != NULL ? scope_of_fact(i, m)
                          : scope_of_time(i, ref.sent_wall_ms + (ref.in_seconds ? MS_PER_S : 0));
     }
     if (!facts_have_paged(&i->facts, ref.user))
@@ -143,5 +142,5 @@ struct answer_scope answer_scope(const struct global *g, const struct incident *
     unrecorded_ms = ref.key.n == 0 ? unrecorded_page_wall_ms(g, i, ref) : 0;
     if (unrecorded_ms > (m != NULL ? m->sent_wall_ms : 0))
         return scope_of_time(i, unrecorded_ms);
-    return m != NULL ? scope_of_fact(g, i, m) : (struct answer_scope){.outdated = NULL};
+    return m != NULL ? scope_of_fact(i, m) : (struct answer_scope){.outdated = NULL};
 }

@@ -41,7 +41,7 @@ bool incident_is_known_to_fire(const struct global *g, const struct incident *i)
         return !incident_suppressed(g, i);
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         if (member_may_page(m) && stream_live(m->stream) && stream_is_fully_received(m->stream) &&
-            member_resolved_elsewhere(g, m) == NULL)
+            member_resolved_elsewhere(m) == NULL)
             return true;
     }
     return false;

@@ -35,7 +35,7 @@ static void report_answer_end(struct global *g, struct incident *i, const struct
 {
     ack_coverage_review(g, i);
     incident_add_entry_once(g, i, out, "unacknowledged", end->who, str_from(end->why), end->key);
-    incident_log(g, i, out, "unacked");
+    incident_log(i, out, "unacked");
     incident_changed(g, i);
 }
 
@@ -91,7 +91,7 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
     incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),
                             STR("the acknowledgement could not be saved to the database"), id);
     if (!incident_acked(i))
-        incident_log(g, i, out, "ack refused");
+        incident_log(i, out, "ack refused");
 }
 
 /* Explains the facts before they are recorded. `why` is NULL if their rule ends no answer. */
@@ -141,9 +141,9 @@ static void report_new_firings(struct global *g, struct incident *i, struct out 
 
     node_modules(g)->escalation_counts->new_alerts_laps++;
     if (incident_acked(i)) {
-        incident_log(g, i, out, "uncovered");
+        incident_log(i, out, "uncovered");
         text = arena_fmt(out_arena(out), "%zu not covered by an acknowledgement",
-                         ack_coverage_uncovered_count(g, i));
+                         ack_coverage_uncovered_count(i));
     }
     incident_add_entry(g, i, out, "new alerts", STR_EMPTY, text);
 }

@@ -29,12 +29,11 @@
 /* Returns whether the member should be omitted because another edge of its site reports the same
  * alert. A firing member is preferred to a resolved one. If both have the same state, the member of
  * the earlier stream is preferred. */
-static bool is_duplicate_member(const struct global *g, const struct incident *i,
-                                const struct member *m)
+static bool is_duplicate_member(const struct incident *i, const struct member *m)
 {
-    bool firing = member_holds_open(g, m), before = true;
+    bool firing = m->holds_open, before = true;
 
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         before = before && same != m;
         if (same != m && same->incident == i && (firing == same->holds_open ? before : !firing))
             return true;
@@ -45,17 +44,16 @@ static bool is_duplicate_member(const struct global *g, const struct incident *i
 /* Appends alerts to `v`, which has `n` entries, and returns the new count. If `new_alerts` is true,
  * it adds only the alerts that no acknowledgement covers. Otherwise it adds only the other
  * alerts. */
-static size_t add_alerts(const struct global *g, const struct incident *i, bool include_resolved,
-                         bool new_alerts, struct arena *a, struct notice_alert *v, size_t n,
-                         size_t *ret_truncated)
+static size_t add_alerts(const struct incident *i, bool include_resolved, bool new_alerts,
+                         struct arena *a, struct notice_alert *v, size_t n, size_t *ret_truncated)
 {
     struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        bool firing = member_holds_open(g, m);
+        bool firing = m->holds_open;
 
         if (m->new_alerts != new_alerts || (!firing && !include_resolved) ||
-            is_duplicate_member(g, i, m))
+            is_duplicate_member(i, m))
             continue;
         if (n == PAGE_ALERTS_MAX) {
             (*ret_truncated)++;
@@ -75,16 +73,16 @@ static size_t add_alerts(const struct global *g, const struct incident *i, bool 
 /* Lists the incident's alerts, including resolved ones if `include_resolved` is true. New alerts
  * come first, because they are the reason why a user who has acknowledged is paged again. All data
  * is copied, because members can change while the page is in flight. */
-static size_t notice_alerts(const struct global *g, const struct incident *i, bool include_resolved,
-                            struct arena *a, struct notice_alert **ret, size_t *ret_truncated)
+static size_t notice_alerts(const struct incident *i, bool include_resolved, struct arena *a,
+                            struct notice_alert **ret, size_t *ret_truncated)
 {
     size_t n = 0;
 
     *ret_truncated = 0;
     *ret = ARENA_ARRAY(a, struct notice_alert, PAGE_ALERTS_MAX);
     if (i->new_alerts.n > 0)
-        n = add_alerts(g, i, include_resolved, true, a, *ret, n, ret_truncated);
-    return add_alerts(g, i, include_resolved, false, a, *ret, n, ret_truncated);
+        n = add_alerts(i, include_resolved, true, a, *ret, n, ret_truncated);
+    return add_alerts(i, include_resolved, false, a, *ret, n, ret_truncated);
 }
 
 /* Builds the only alert of an incident without members, because receivers expect at least one. A
@@ -200,7 +198,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
                          .reason = page->reason,
                          .resolved = notice_event_closes(page->event),
                          .page = page};
-    n->alerts_n = notice_alerts(g, i, include_resolved, a, &alerts, &n->truncated_alerts);
+    n->alerts_n = notice_alerts(i, include_resolved, a, &alerts, &n->truncated_alerts);
     if (n->alerts_n == 0) {
         alerts = only_alert(i, page, a);
         n->alerts_n = 1;

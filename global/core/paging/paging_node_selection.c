@@ -35,32 +35,30 @@ static void add_candidate(struct choice *c, struct str node)
 
 /* Returns whether the stale member is the only information about its alert, although other edges
  * of its group are live. The group is not unreachable then, so the node with paging duty pages. */
-static bool is_only_report(const struct global *g, const struct member *m)
+static bool is_only_report(const struct member *m)
 {
-    if (m->doubted || group_silent(m->stream) || member_resolved_elsewhere(g, m) != NULL)
+    if (m->doubted || group_silent(m->stream) || member_resolved_elsewhere(m) != NULL)
         return false;
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (stream_live(same->stream) && same->s.firing)
             return false;
     }
     return true;
 }
 
-static bool needs_paging(const struct global *g, const struct member *m)
+static bool needs_paging(const struct member *m)
 {
-    return member_holds_open(g, m) && member_may_page(m) &&
-           (stream_live(m->stream) || is_only_report(g, m));
+    return m->holds_open && member_may_page(m) && (stream_live(m->stream) || is_only_report(m));
 }
 
 /* Iterates over one member that needs paging for each edge group of the site. Pass NULL as `after`
  * to start. */
-static const struct member *next_group_to_page(const struct global *g,
-                                               const struct firing_site *first,
+static const struct member *next_group_to_page(const struct firing_site *first,
                                                const struct member *after)
 {
     const struct member *m = after != NULL ? firing_index_next_group(after) : first->member;
 
-    while (m != NULL && !needs_paging(g, m))
+    while (m != NULL && !needs_paging(m))
         m = firing_index_next(m);
     return m;
 }
@@ -97,7 +95,7 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
             add_candidate(&c, node_config(g)->nodes[n].name);
     }
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = NULL; (m = next_group_to_page(g, first, m)) != NULL;)
+        for (const struct member *m = NULL; (m = next_group_to_page(first, m)) != NULL;)
             self |= add_group_candidates(g, m->stream, &c);
     }
     if (self) {
@@ -157,7 +155,7 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
     if (i->system != NULL)
         return !node_context(g)->stopping && has_caught_up(g, i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = NULL; (m = next_group_to_page(g, first, m)) != NULL;) {
+        for (const struct member *m = NULL; (m = next_group_to_page(first, m)) != NULL;) {
             if (duty_allows_send(g, m->stream))
                 return true;
         }

@@ -156,7 +156,7 @@ int64_t incident_backlog_mono(const struct global *g, const struct incident *i)
         if (s->site->duty && until_ms > node_now(g).mono_ms &&
             (is_from_backup ||
              (s->high_epoch == stream_known(s)->epoch && s->high > stream_known(s)->cursor) ||
-             member_resolved_elsewhere(g, m) != NULL))
+             member_resolved_elsewhere(m) != NULL))
             return until_ms;
     }
     return 0;

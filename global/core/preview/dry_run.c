@@ -311,7 +311,7 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
     struct alert_input *in = arg;
     const struct dry_run_alert *a = in->alert;
     struct stream *s = connect_site(g, a->site, out);
-    const struct member *m = s != NULL ? member_find(g, s, in->fp) : NULL;
+    const struct member *m = s != NULL ? member_find(s, in->fp) : NULL;
     bool was_firing = m != NULL && m->s.firing;
     struct now now = node_now(g);
     struct member_state row;
@@ -348,7 +348,7 @@ const struct incident *dry_run_alert(struct dry_run *d, const struct dry_run_ale
 
     assert(identity_name_valid(alert->site));
     tick(d, apply_alert, &in);
-    m = in.stream != NULL ? member_find(d->node, in.stream, in.fp) : NULL;
+    m = in.stream != NULL ? member_find(in.stream, in.fp) : NULL;
     return m != NULL ? m->incident : NULL;
 }
 

@@ -304,7 +304,7 @@ static void review_members(struct global *g, struct out *out)
     bool all = t->changed.n > TARGETED_REVIEW_MAX || t->config != node_config(g);
 
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (!member_holds_open(g, m) || (!all && !matches_changed_silence(t, m->s.labels)) ||
+        if (!m->holds_open || (!all && !matches_changed_silence(t, m->s.labels)) ||
             !global_silences_apply(g, m))
             continue;
         node_events(g)->on_member(g, m, m->silenced ? MEMBER_SUPPRESSED : MEMBER_UNSUPPRESSED, out);
@@ -336,8 +336,8 @@ size_t global_silences_count(const struct global *g, const struct silence *s, si
     const struct team *assigned;
 
     for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (!matchers_match(&s->sets[0], m->s.labels) || !member_holds_open(g, m) ||
-            member_is_duplicate(g, m, NULL))
+        if (!matchers_match(&s->sets[0], m->s.labels) || !m->holds_open ||
+            member_is_duplicate(m, NULL))
             continue;
         assigned = node_events(g)->assigned_team(g, m->incident);
         if (silence_covers_team(node_config(g), s,
@@ -659,7 +659,7 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
     for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
         metrics_labeled(m, name, "state", silence_state_text(i), s.by_state[i]);
     for (const struct member *a = member_first(g); a != NULL; a = member_next(a))
-        silenced += a->silenced && member_holds_open(g, a);
+        silenced += a->silenced && a->holds_open;
     metrics_gauge(m, "tocsin_global_alerts_silenced",
                   "Number of firing alerts that are suppressed by a global silence.", silenced);
     metrics_counter(m, "tocsin_global_silences_refused_total",

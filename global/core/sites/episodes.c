@@ -16,13 +16,12 @@ int64_t past_wall_to_mono(const struct global *g, int64_t wall_ms)
     return node_now(g).mono_ms - max_i64(0, node_now(g).wall_ms - standby_clamp_time(wall_ms));
 }
 
-struct member *member_next_peer(const struct global *g, const struct member *m,
-                                const struct member *after)
+struct member *member_next_peer(const struct member *m, const struct member *after)
 {
-    struct member *same = member_next_report(g, m, after);
+    struct member *same = member_next_report(m, after);
 
     while (same != NULL && (same == m || !stream_same_group(same->stream, m->stream)))
-        same = member_next_report(g, m, same);
+        same = member_next_report(m, same);
     return same;
 }
 
@@ -57,10 +56,9 @@ static int64_t began_mono(const struct global *g, const struct member *m,
 }
 
 /* Returns when a peer saw the episode resolve, which this edge may have missed, or TIME_NEVER. */
-static int64_t end_at_peer(const struct global *g, const struct member *m, int64_t starts_wall_ms,
-                           int64_t began_mono_ms)
+static int64_t end_at_peer(const struct member *m, int64_t starts_wall_ms, int64_t began_mono_ms)
 {
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (!p->s.firing && !p->s.in_doubt && str_eq_c(p->s.reason, "explicit") &&
             is_same_firing(p->s.starts_wall_ms, starts_wall_ms) &&
             p->firing.episode.to_mono_ms >= began_mono_ms)
@@ -78,7 +76,7 @@ struct time_span episode_of_row(const struct global *g, const struct member *m,
 {
     int64_t from_ms = event_mono(g, m, row->age_ms, row->first_seen_wall_ms);
     int64_t to_ms = min_i64(event_mono(g, m, row->resolved_age_ms, row->ends_wall_ms),
-                            end_at_peer(g, m, row->starts_wall_ms, from_ms));
+                            end_at_peer(m, row->starts_wall_ms, from_ms));
 
     /* The edge has received only the resolve, which senders repeat long after the end. */
     if (row->age_ms >= 0 && row->transitions == 1 && row->ends_wall_ms > 0)
@@ -91,14 +89,14 @@ struct time_span member_ended_episode(const struct global *g, const struct membe
     struct time_span ret = m->firing.episode;
 
     /* The edges receive one episode at different times, and the earliest report counts. */
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->holds_open && p->s.starts_wall_ms == m->s.starts_wall_ms &&
             p->firing.episode.from_mono_ms > m->firing.previous.to_mono_ms)
             ret.from_mono_ms = min_i64(ret.from_mono_ms, p->firing.episode.from_mono_ms);
     }
     if (!m->s.firing)
         return ret;
-    ret.to_mono_ms = end_at_peer(g, m, m->s.starts_wall_ms, m->firing.episode.from_mono_ms);
+    ret.to_mono_ms = end_at_peer(m, m->s.starts_wall_ms, m->firing.episode.from_mono_ms);
     if (ret.to_mono_ms == TIME_NEVER)
         ret.to_mono_ms = m->ended_elsewhere_wall_ms > 0
                              ? past_wall_to_mono(g, m->ended_elsewhere_wall_ms)
@@ -125,7 +123,7 @@ int64_t member_doubt_until_mono(const struct global *g, const struct member *m)
 {
     if (m->s.firing || !m->s.in_doubt)
         return LONG_AGO_MS;
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (!p->s.firing && !p->s.in_doubt && str_eq_c(p->s.reason, "explicit") &&
             p->s.transitions > 1 && p->firing.episode.to_mono_ms >= m->firing.episode.from_mono_ms)
             return LONG_AGO_MS;
@@ -157,7 +155,7 @@ void episodes_follow_end(const struct global *g, struct member *m, unsigned gap)
 
     if (m->gaps < gap && !f->overtook_resolve)
         episodes_begin_firing(m);
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         int64_t ended_ms = p->holds_open ? TIME_NEVER : member_ended_episode(g, p).to_mono_ms;
 
         if (p->incident == m->incident && p->gaps < gap && ended_ms <= f->began_mono_ms)
@@ -249,9 +247,9 @@ void episodes_apply(const struct global *g, struct member *m, const struct membe
 
 /* ---- matching the reports of several edges ---- */
 
-bool member_is_contradicted(const struct global *g, const struct member *m)
+bool member_is_contradicted(const struct member *m)
 {
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->s.firing && !p->s.gap_in_doubt &&
             p->previous_ends_wall_ms >= member_start_wall_ms(m) &&
             p->firing.previous.to_mono_ms >= m->firing.episode.from_mono_ms &&
@@ -259,7 +257,7 @@ bool member_is_contradicted(const struct global *g, const struct member *m)
              member_start_wall_ms(p) != p->s.starts_wall_ms))
             return true;
     }
-    return m->ended_elsewhere_wall_ms > 0 || member_resolved_elsewhere(g, m) != NULL;
+    return m->ended_elsewhere_wall_ms > 0 || member_resolved_elsewhere(m) != NULL;
 }
 
 /* Returns 0 for a start time that an earlier firing had too. */
@@ -305,7 +303,7 @@ bool member_is_in_set(const struct global *g, const struct member *m, const stru
 
     if (firing_set_has(s, &f))
         return true;
-    for (const struct member *p = NULL; (p = member_next_peer(g, m, p)) != NULL;) {
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         f = member_firing(p);
         if (p->incident == m->incident && firing_set_has(s, &f) && member_continues_peer(g, m, p))
             return true;

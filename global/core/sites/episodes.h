@@ -53,10 +53,9 @@ struct time_span member_ended_episode(const struct global *g, const struct membe
 
 /* Iterates over the reports of m's alert from the other streams of its edge group. Pass NULL as
  * `after` to start. */
-struct member *member_next_peer(const struct global *g, const struct member *m,
-                                const struct member *after);
+struct member *member_next_peer(const struct member *m, const struct member *after);
 /* Returns whether another edge has seen the end of the episode that `m` reports as firing. */
-bool member_is_contradicted(const struct global *g, const struct member *m);
+bool member_is_contradicted(const struct member *m);
 /* Returns whether the firing of `m` continues the firing that another edge reports in `peer`. */
 bool member_continues_peer(const struct global *g, const struct member *m,
                            const struct member *peer);

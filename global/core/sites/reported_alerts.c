@@ -54,23 +54,21 @@ void members_free(struct global *g)
     free(node_modules(g)->members);
 }
 
-struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp)
+struct member *member_find(const struct stream *s, uint64_t fp)
 {
     const struct id_slot *slot = id_map_next(&s->members_by_fp, fp, NULL);
 
-    (void)g;
     return slot != NULL ? id_slot_pointer(slot) : NULL;
 }
 
-struct member *member_next_report(const struct global *g, const struct member *m,
-                                  const struct member *after)
+struct member *member_next_report(const struct member *m, const struct member *after)
 {
     const struct stream *s = after != NULL ? TAILQ_NEXT(after->stream, site_link)
                                            : TAILQ_FIRST(&m->stream->site->streams);
     struct member *same = NULL;
 
     for (; s != NULL && same == NULL; s = TAILQ_NEXT(s, site_link))
-        same = s == m->stream ? unconst(m) : member_find(g, s, m->fp);
+        same = s == m->stream ? unconst(m) : member_find(s, m->fp);
     return same;
 }
 
@@ -212,15 +210,9 @@ bool stream_is_fully_received(const struct stream *s)
     return s->high_epoch > at->epoch && s->high == 0;
 }
 
-bool member_holds_open(const struct global *g, const struct member *m)
+bool member_is_duplicate(const struct member *m, const struct incident *of)
 {
-    (void)g;
-    return m->holds_open;
-}
-
-bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of)
-{
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same == m)
             break;
         if (same->holds_open && (of == NULL || same->incident == of))
@@ -229,9 +221,9 @@ bool member_is_duplicate(const struct global *g, const struct member *m, const s
     return false;
 }
 
-const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m)
+const struct member *member_resolved_elsewhere(const struct member *m)
 {
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (stream_live(same->stream) && !same->s.firing && !str_eq_c(same->s.reason, "timeout") &&
             member_start_wall_ms(m) <= same->s.ends_wall_ms)
             return same;
@@ -239,9 +231,9 @@ const struct member *member_resolved_elsewhere(const struct global *g, const str
     return NULL;
 }
 
-bool member_is_firing_elsewhere(const struct global *g, const struct member *m)
+bool member_is_firing_elsewhere(const struct member *m)
 {
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same->s.firing)
             return true;
     }
@@ -296,7 +288,7 @@ static bool casts_doubt(const struct member *ended, const struct member *m)
  * alert as firing again. */
 static void doubt_others(struct global *g, const struct member *m, struct out *out)
 {
-    for (struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same == m || !same->s.firing || !casts_doubt(m, same))
             continue;
         set_doubt(same, true);
@@ -436,7 +428,7 @@ static void record_change(struct global *g, struct member *m, enum member_change
 bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
                   struct out *out)
 {
-    struct member *m = member_find(g, s, fp);
+    struct member *m = member_find(s, fp);
     bool known = m != NULL, was_released = known && m->s.firing && !m->holds_open;
     enum member_change change;
 
@@ -525,7 +517,7 @@ void member_move(struct global *g, struct member *m, struct stream *to, struct o
 {
     bool doubted = m->doubted;
 
-    assert(m->s.firing && to->site == m->stream->site && member_find(g, to, m->fp) == NULL);
+    assert(m->s.firing && to->site == m->stream->site && member_find(to, m->fp) == NULL);
     remove_from_stream(g, m, out);
     m->s.epoch = m->joined.epoch = 0;
     m->joined.episode = m->s.episode;
@@ -569,7 +561,7 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
         JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("order", &order),
                  INTO("changed_ms", &changed), INTO("doubted", &doubted),
                  INTO("released", &released), INTO("incident", &incident)) < 0 ||
-        member_find(g, s, fp) != NULL)
+        member_find(s, fp) != NULL)
         return false;
     state.epoch = joined_epoch = epoch;
     joined_episode = state.episode;
@@ -606,9 +598,9 @@ bool member_restore(struct global *g, const struct row_op *row, struct arena *a)
 /* Recomputes the `doubted` flag, which is not stored for live streams. The member is doubted if
  * another stream resolved the alert after the member's last change. If the member's stream is still
  * alive, its next request clears the flag before the flag has any effect. */
-static void restore_doubt(struct global *g, struct member *m)
+static void restore_doubt(struct member *m)
 {
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same != m && !same->s.firing && same->changed_order > m->changed_order &&
             casts_doubt(same, m))
             set_doubt(m, true);
@@ -619,7 +611,7 @@ void members_start(struct global *g)
 {
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (m->s.firing && stream_live(m->stream))
-            restore_doubt(g, m);
+            restore_doubt(m);
         if (m->s.firing)
             report_find_resolve(g, m);
         /* members_tick skips the members that have rejoined their incident by then. */

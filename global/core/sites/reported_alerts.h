@@ -81,7 +81,7 @@ struct member {
      */
     int64_t peer_silence_ends_mono_ms;
     bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
-    bool holds_open;      /* Result of member_holds_open, as last reported to the incident code. */
+    bool holds_open;      /* The member is firing, and is not released. */
     /* Value of the node's change counter at the member's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;
@@ -135,11 +135,10 @@ struct member_cursor {
 struct members *members_new(void);
 void members_free(struct global *g);
 
-struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp);
+struct member *member_find(const struct stream *s, uint64_t fp);
 /* Iterates over the reports of m's alert from all streams of its site, including `m` itself, in the
  * order of the streams. Pass NULL as `after` to start. */
-struct member *member_next_report(const struct global *g, const struct member *m,
-                                  const struct member *after);
+struct member *member_next_report(const struct member *m, const struct member *after);
 /* Iterates over all members in the order in which they were created. */
 struct member *member_first(const struct global *g);
 struct member *member_next(const struct member *m);
@@ -160,20 +159,19 @@ void member_requeue_resolved(struct global *g, struct member *m);
 bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
                   struct out *out);
 
-bool member_holds_open(const struct global *g, const struct member *m);
 /* Returns whether this node has received every row that the stream's edge had written at its last
  * heartbeat. */
 bool stream_is_fully_received(const struct stream *s);
 /* Returns a member of a live stream of the same site that reports m's alert as resolved at or after
  * m's start time, or NULL. Ignores the reason `timeout`, because an alert that timed out at one
  * edge may still be firing at the others. */
-const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m);
+const struct member *member_resolved_elsewhere(const struct member *m);
 /* Returns whether an earlier stream of the same site also holds m's alert open, so that lists can
  * show each alert once per site. If `of` is not NULL, only members of that incident count. */
-bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of);
+bool member_is_duplicate(const struct member *m, const struct incident *of);
 /* Returns whether any edge of the site reports m's alert as firing. In that case the resolved
  * member m is still needed, because it may release the firing member. */
-bool member_is_firing_elsewhere(const struct global *g, const struct member *m);
+bool member_is_firing_elsewhere(const struct member *m);
 /* Returns whether the member is firing and its stream is silent. */
 bool member_stale(const struct member *m);
 /* Returns the alert's start time, or the time at which its edge first saw it if the start time is

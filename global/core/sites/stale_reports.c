@@ -33,7 +33,7 @@ static bool is_overridden(const struct member *m)
 /* Returns whether the alert of a silent stream has expired at a peer, or is unknown to the edge's
  * replacement although its sender has had the time to repeat it. Other senders than Prometheus
  * never repeat an alert. */
-static bool has_expired(const struct global *g, const struct member *m)
+static bool has_expired(const struct member *m)
 {
     const struct stream *other;
 
@@ -44,7 +44,7 @@ static bool has_expired(const struct global *g, const struct member *m)
         if (!stream_live(other) || !other->settled || !stream_is_fully_received(other) ||
             !stream_same_group(other, m->stream))
             continue;
-        same = member_find(g, other, m->fp);
+        same = member_find(other, m->fp);
         if ((same == NULL || !same->s.firing) &&
             ((m->doubted && same != NULL) ||
              (stream_same_edge(other, m->stream) && (same != NULL || !member_is_from_sender(m)))))
@@ -60,12 +60,12 @@ static bool holds_open(const struct global *g, const struct member *m, struct ar
     if (is_overridden(m))
         return false;
     if (!stream_live(s))
-        return m->holds_open && !has_expired(g, m) &&
+        return m->holds_open && !has_expired(m) &&
                !(s->site->silent && node_events(g)->resolved_elsewhere(g, m, a));
     if (m->holds_open || !stream_connected(s) || s->last_heard_mono_ms < 0)
         return m->holds_open;
     return (s->catch_up_until_mono_ms == 0 && s->reconnected_mono_ms == 0) ||
-           (m->ended_elsewhere_wall_ms == 0 && member_resolved_elsewhere(g, m) == NULL);
+           (m->ended_elsewhere_wall_ms == 0 && member_resolved_elsewhere(m) == NULL);
 }
 
 /* ---- whether a report is suppressed ---- */
@@ -85,11 +85,11 @@ static bool follows_peer(const struct member *m)
            (m->stream->catch_up_until_mono_ms != 0 && m->edge_suppressed && m->s.suppressed.n == 0);
 }
 
-static const struct member *newest_report(const struct global *g, const struct member *m)
+static const struct member *newest_report(const struct member *m)
 {
     const struct member *newest = m, *peer = NULL;
 
-    while (follows_peer(newest) && (peer = member_next_peer(g, m, peer)) != NULL) {
+    while (follows_peer(newest) && (peer = member_next_peer(m, peer)) != NULL) {
         if (peer->holds_open &&
             (stream_connected(peer->stream) ||
              (!stream_connected(m->stream) && peer->changed_order > newest->changed_order)))
@@ -101,7 +101,7 @@ static const struct member *newest_report(const struct global *g, const struct m
 /* Returns until when the site suppresses the alert, which may be in the past. */
 static int64_t suppressed_until_mono(const struct global *g, const struct member *of)
 {
-    const struct member *m = newest_report(g, of);
+    const struct member *m = newest_report(of);
     int64_t until_ms = standby_clamp_time(m->s.suppressed_until_wall_ms);
 
     /* The silence ended during the outage, and the edge is about to report that. */
@@ -163,7 +163,7 @@ static bool began_before(const struct member *m, int64_t starts_wall_ms, int64_t
 
 void report_find_resolve(const struct global *g, struct member *m)
 {
-    for (const struct member *peer = NULL; (peer = member_next_peer(g, m, peer)) != NULL;) {
+    for (const struct member *peer = NULL; (peer = member_next_peer(m, peer)) != NULL;) {
         if (resolves(g, peer->stream, &peer->s, m) &&
             (peer->changed_order > m->changed_order ||
              began_before(m, peer->s.starts_wall_ms, peer->s.ends_wall_ms))) {
@@ -201,7 +201,7 @@ void report_ended_elsewhere(struct global *g, struct member *m, int64_t wall_ms,
 void reports_compare(struct global *g, const struct member *m, const struct member_state *row,
                      struct out *out)
 {
-    for (struct member *peer = NULL; (peer = member_next_peer(g, m, peer)) != NULL;) {
+    for (struct member *peer = NULL; (peer = member_next_peer(m, peer)) != NULL;) {
         if (peer->s.firing && resolves(g, m->stream, row, peer))
             report_ended_elsewhere(g, peer, row->ends_wall_ms, out);
         else if (peer->holds_open && stream_connected(peer->stream) && follows_peer(peer))

@@ -46,11 +46,11 @@ static struct stream *find_eviction_candidate(const struct global *g, const stru
 
 /* Returns another stream's member for the same alert and incident as m, or NULL. Prefers a member
  * that holds the incident open. */
-static const struct member *find_same_alert(const struct global *g, const struct member *m)
+static const struct member *find_same_alert(const struct member *m)
 {
     const struct member *found = NULL;
 
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same == m || same->incident != m->incident)
             continue;
         if (same->holds_open)
@@ -63,13 +63,13 @@ static const struct member *find_same_alert(const struct global *g, const struct
 /* Returns the stream that takes over an alert that only m reports as firing. Prefers a stream that
  * does not know the alert, and then a stream that resolved it before m's stream was last active.
  * Returns NULL if all other streams have resolved the alert since then. */
-static struct stream *find_successor(const struct global *g, const struct member *m)
+static struct stream *find_successor(const struct member *m)
 {
     struct stream *s, *successor = NULL;
     int best = 0;
 
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *own = member_find(g, s, m->fp);
+        const struct member *own = member_find(s, m->fp);
         int rank = 1 + s->silent + 2 * stream_same_edge(s, m->stream) + 4 * (own == NULL);
 
         if (s != m->stream && rank > best && (own == NULL || (!own->s.firing && !m->doubted))) {
@@ -82,12 +82,12 @@ static struct stream *find_successor(const struct global *g, const struct member
 
 static void transfer_member(struct global *g, struct member *m, struct out *out)
 {
-    const struct member *same = find_same_alert(g, m);
+    const struct member *same = find_same_alert(m);
     bool only_holder = m->holds_open && (same == NULL || !same->holds_open);
-    struct stream *successor = only_holder ? find_successor(g, m) : NULL;
+    struct stream *successor = only_holder ? find_successor(m) : NULL;
 
     if (successor != NULL) {
-        struct member *old = member_find(g, successor, m->fp);
+        struct member *old = member_find(successor, m->fp);
 
         if (old != NULL)
             node_events(g)->drop_member(g, old, out);

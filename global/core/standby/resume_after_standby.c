@@ -64,15 +64,14 @@ static bool is_new_key(const struct standby_key *v, size_t n, const struct stand
 
 /* Writes the fingerprints of the incident's alerts that are firing at the edge of stream `s`. The
  * edge needs them because several incidents can share one standby ID. */
-static void write_alerts(const struct global *g, const struct incident *i, const struct stream *s,
-                         struct json_writer *w)
+static void write_alerts(const struct incident *i, const struct stream *s, struct json_writer *w)
 {
     size_t n = 0;
 
     json_key_array(w, "alerts");
     for (const struct member *m = firing_index_first(i, s->site); m != NULL;
          m = firing_index_next(m)) {
-        if (m->stream != s || !member_holds_open(g, m))
+        if (m->stream != s || !m->holds_open)
             continue;
         if (n++ == HINT_IDS_MAX)
             break;
@@ -90,7 +89,7 @@ static void write_firings(const struct global *g, const struct incident *i, cons
     size_t listed = 0;
 
     for (size_t n = 0; m != NULL && n < HINT_IDS_MAX; m = firing_index_next(m)) {
-        const struct member *own = member_find(g, s, m->fp);
+        const struct member *own = member_find(s, m->fp);
 
         if (own != m && ((own != NULL && own->holds_open) || !stream_same_group(m->stream, s)))
             continue;
@@ -161,7 +160,7 @@ static void write_hint_fields(const struct global *g, const struct incident *i,
 
         if (n == HINT_IDS_MAX)
             break;
-        if (!member_holds_open(g, m) || !is_new_key(seen, n, &x))
+        if (!m->holds_open || !is_new_key(seen, n, &x))
             continue;
         seen[n++] = x;
         standby_make_id(id, x.site, x.alertname, x.service);
@@ -181,7 +180,7 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
         return;
     json_begin(&fields, &b);
     write_hint_fields(g, i, s->site, &fields);
-    write_alerts(g, i, s, &fields);
+    write_alerts(i, s, &fields);
     write_firings(g, i, s, &fields);
     json_put_str(w, "hint", json_end(&fields));
 }
@@ -296,7 +295,7 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
     }
     /* The episode may already stand for an earlier gap, whose end it overtook in the backlog. */
     ends_record(g, i,
-                &(struct incident_gap){.ended_by = ends_include(g, i, m) ? NULL : m,
+                &(struct incident_gap){.ended_by = ends_include(i, m) ? NULL : m,
                                        .to_mono_ms = m->firing.episode.from_mono_ms},
                 false);
     return i->ends.gaps > i->ends.notified;
@@ -356,8 +355,7 @@ static bool was_firing_at(const struct global *g, const struct member *m, int64_
     int64_t ago_ms = node_now(g).wall_ms - wall_ms;
     bool received = m->opened_mono_ms > 0 && m->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
 
-    return member_holds_open(g, m) &&
-           (received || m->s.first_seen_wall_ms <= wall_ms + CLOCK_ERROR_MS);
+    return m->holds_open && (received || m->s.first_seen_wall_ms <= wall_ms + CLOCK_ERROR_MS);
 }
 
 /* Returns whether the alert was firing when the incident was acknowledged on standby.
@@ -373,9 +371,9 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
 
     if (d->r.ack.id[0] == '\0')
         return false;
-    if (!member_holds_open(g, m)) /* Other alerts have kept the incident open since. */
+    if (!m->holds_open) /* Other alerts have kept the incident open since. */
         return standby_report_covers(d, m, false) && d->ack_mono_ms > m->incident->begun_mono_ms &&
-               !member_is_firing_elsewhere(g, m);
+               !member_is_firing_elsewhere(m);
     if (own && m->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
@@ -386,10 +384,10 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
 /* Returns whether another edge of the site reports a newer firing of the same alert. After a long
  * network partition, an edge's last report can describe an earlier firing that has since
  * resolved. */
-static bool is_outdated(const struct global *g, const struct member *m)
+static bool is_outdated(const struct member *m)
 {
-    for (const struct member *same = NULL; (same = member_next_report(g, m, same)) != NULL;) {
-        if (same != m && same->incident == m->incident && member_holds_open(g, same) &&
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+        if (same != m && same->incident == m->incident && same->holds_open &&
             member_start_wall_ms(same) > member_start_wall_ms(m) + TOLERANCE_MS)
             return true;
     }
@@ -458,7 +456,7 @@ static bool apply_reports(struct global *g, struct incident *i, struct out *out)
         if (d == NULL)
             continue;
         standby_timeline_add_notes(g, i, m, d, out);
-        changed |= fired_before_ack(g, m, d) && !is_outdated(g, m) &&
+        changed |= fired_before_ack(g, m, d) && !is_outdated(m) &&
                    !may_be_for_previous(g, i, m, d) && cover_member(g, i, m, d, out);
     }
     return changed;
@@ -468,7 +466,7 @@ bool standby_acknowledge(struct global *g, struct incident *i, struct out *out)
 {
     if (!apply_reports(g, i, out))
         return false;
-    (void)ends_apply_to_acks(g, i);
+    (void)ends_apply_to_acks(i);
     ack_coverage_review(g, i);
     if (incident_acked(i))
         pages_drop(g, i, "acked", out);

@@ -577,5 +577,5 @@ static inline struct member *world_member(struct world *w, const char *uuid, uin
 {
     struct stream *s = stream_find(world_global(w), str_from(uuid));
 
-    return s != NULL ? member_find(world_global(w), s, fp) : NULL;
+    return s != NULL ? member_find(s, fp) : NULL;
 }

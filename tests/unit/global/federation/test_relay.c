@@ -126,7 +126,7 @@ static void the_alert_limit_postpones_relayed_alerts(void **state)
     assert_in_range(world_metric(&p->v[1], "tocsin_global_relays_deferred_total"), 1, 8);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 3, .fp = 1, .state = "resolved");
     run_without_g2(p, 2);
-    assert_non_null(member_find(global_of_world(&p->v[1]), stream_at_g2(p), 2));
+    assert_non_null(member_find(stream_at_g2(p), 2));
     pair_free(p);
 }
 

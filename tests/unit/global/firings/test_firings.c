@@ -144,7 +144,7 @@ static void a_gap_in_doubt_does_not_contradict_another_edge(void **state UNUSED)
     alerts[1].episode = seq + 1;
     alerts[1].starts_wall_ms = w.now.wall_ms;
     send_row(1, true, ",\"first_episode\":1,\"gap_ms\":2000,\"gap_in_doubt\":true");
-    assert_false(member_is_contradicted(global_of_world(&w), other));
+    assert_false(member_is_contradicted(other));
 }
 
 static void a_link_covers_only_the_firings_of_its_own_page(void **state UNUSED)

@@ -65,7 +65,6 @@ static bool keeps_incident_open(struct world *w)
 {
     struct member *m = world_member(w, UUID_A, 7);
 
-    assert_int_equal(m->holds_open, member_holds_open(world_global(w), m));
     return m->holds_open;
 }
 

@@ -106,7 +106,7 @@ static void test_members_of_a_silent_site_are_stale_but_not_resolved(void **stat
     assert_int_equal(heard.site_silent, 1);
     assert_int_equal(heard.changes[MEMBER_RESOLVED] + heard.changes[MEMBER_RELEASED], 0);
     assert_true(member_stale(world_member(&w, UUID_A, 7)));
-    assert_true(member_holds_open(world_global(&w), world_member(&w, UUID_A, 7)));
+    assert_true(world_member(&w, UUID_A, 7)->holds_open);
     world_clear(&w);
 }
 
