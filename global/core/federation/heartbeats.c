@@ -11,7 +11,6 @@
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
-#include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"

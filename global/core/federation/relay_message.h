@@ -11,8 +11,6 @@
 /* A response takes no further rows once they have this size. */
 #define RELAY_ROWS_BYTES_MAX KIB(256)
 
-struct json_writer;
-
 /* Identifies a request. The response repeats it. */
 struct relay_token {
     uint64_t boot;

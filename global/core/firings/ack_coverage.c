@@ -8,7 +8,6 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/schedule.h"
 #include "global/core/firings/older_releases.h"
-#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"

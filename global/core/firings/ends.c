@@ -4,7 +4,6 @@
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/named_firings.h"
-#include "global/core/firings/older_releases.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"

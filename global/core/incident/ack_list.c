@@ -2,7 +2,6 @@
 
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
-#include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"

@@ -10,7 +10,6 @@
 #define ACTIVE_SPANS_MAX 8
 
 struct incident;
-struct site;
 
 struct incident_activity {
     struct time_span *v; /* Sorted and disjoint. */

@@ -11,7 +11,6 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 #define COMPONENT "incident"

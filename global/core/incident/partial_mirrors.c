@@ -1,7 +1,6 @@
 #include "global/core/incident/partial_mirrors.h"
 
 #include "common/base/arrays.h"
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/standby_id.h"
 #include "global/core/incident/incident_table.h"

@@ -15,8 +15,6 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
-#include <assert.h>
-
 #define MIRRORED_ENTRIES 32
 #define PUBLISH_EVERY (MIRRORED_ENTRIES / 2)
 #define ORDER_MAX_MS (INT64_C(1) << 53)

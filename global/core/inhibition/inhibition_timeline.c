@@ -3,7 +3,6 @@
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"
 #include "global/core/inhibition/rule_index.h"
-#include "global/core/node/node.h"
 
 struct recorded {
     bool inhibited;

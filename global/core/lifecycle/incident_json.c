@@ -4,14 +4,11 @@
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/config/config.h"
-#include "global/core/firings/older_releases.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
-#include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/targets.h"
 
 #define SITES_PREFETCHED 16
 

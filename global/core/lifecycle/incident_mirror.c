@@ -7,7 +7,6 @@
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
-#include "global/core/firings/older_releases.h"
 #include "global/core/firings/unrelayed_peers.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"

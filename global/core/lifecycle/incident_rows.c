@@ -3,8 +3,6 @@
 #include "global/core/lifecycle/incident_rows.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/base/vec.h"
-#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -16,7 +14,6 @@
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
-#include "global/core/paging/targets.h"
 
 /* ---- writing ---- */
 

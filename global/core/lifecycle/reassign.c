@@ -1,9 +1,7 @@
 #include "global/core/lifecycle/reassign.h"
 
-#include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
-#include "global/core/incident/action_log.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
@@ -15,7 +13,6 @@
 #include "global/core/paging/decision.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/reconcile.h"
-#include "global/core/paging/targets.h"
 #include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/silences/silences.h"

@@ -13,8 +13,6 @@
 #include "global/core/lifecycle/sender_acks.h"
 #include "global/core/lifecycle/standby_hold.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/effects.h"
-#include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"

@@ -1,6 +1,5 @@
 #include "global/core/lifecycle/recover_from_mirrors.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/unrelayed_peers.h"

@@ -9,7 +9,6 @@
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/effects.h"
-#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 

@@ -21,7 +21,6 @@
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"

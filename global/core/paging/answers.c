@@ -2,9 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/firings/ends.h"
-#include "global/core/firings/older_releases.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/followups.h"
 #include "global/core/paging/targets.h"
 
 #define FIRED_AGAIN "resolved and fired again"

@@ -5,7 +5,6 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
-#include "global/core/replication/cluster.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/reported_alerts.h"

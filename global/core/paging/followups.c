@@ -1,10 +1,8 @@
 #include "global/core/paging/followups.h"
 
-#include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/followup.h"
 #include "common/core/escalation/reopen.h"
-#include "common/core/integrations/pinned_destination.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/named_firings.h"
@@ -28,8 +26,6 @@
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
-
-#include <stdio.h>
 
 #define COMPONENT "paged"
 /* How long a follow-up is retried with the page's former service key, which may have been

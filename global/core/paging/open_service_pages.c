@@ -7,7 +7,6 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/targets.h"
 
 #define PURPOSE STR("tocsin page address")
 /* The handle follows the address's last terminator (pinned_destination.c) and this character. */

@@ -7,7 +7,6 @@
 #include "global/core/firings/named_firings.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/page_gate.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"

@@ -3,7 +3,6 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
-#include "common/core/notify/digest.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"

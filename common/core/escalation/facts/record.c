@@ -3,7 +3,6 @@
 #include "common/core/escalation/facts/internal.h"
 
 #include "common/base/hash.h"
-#include "common/base/vec.h"
 
 #include <stdio.h>
 
