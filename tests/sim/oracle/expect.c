@@ -53,8 +53,8 @@ void continue_on_standby(struct watch *w)
     w->step.due = (int)max_i64(w->step.due, min_i64(contact, w->next_standby_step));
 }
 
-/* M3: A link answers its own message. A key press may answer a later message to the same user. */
-static const struct message *answered_message(struct watch *w, const struct event *e)
+/* M3: A link answers its own message. A key press answers the user's latest page. */
+static const struct message *answered_message(const struct watch *w, const struct event *e)
 {
     const struct message *m = w->record->messages.v + e->message, *latest = m;
 
@@ -65,7 +65,7 @@ static const struct message *answered_message(struct watch *w, const struct even
             (o->is_page || o->incidents == 0))
             latest = o;
     }
-    return e->by_call && latest != m && other_reading(w) ? latest : m;
+    return e->by_call ? latest : m;
 }
 
 /* R5: Returns the alerts that an answer covers in this incident. */
@@ -82,11 +82,10 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
         (changed_at >= m->t && changed_at > w->opened_at && other_reading(w)))
         return 0;
     EACH_IN (m->is_digest || !m->is_page || w->declared.verb == CREATE ? w->members : 0, a) {
-        if (w->posts[a]->verb == RESOLVE && w->posts[a]->t < m->t && other_reading(w))
+        if (w->posts[a]->verb == RESOLVE && received_at(w->paths, w->posts[a], m->node) < m->t)
             continue; /* A digest counts only the firing alerts. */
         if ((w->posts[a]->t > m->t &&
-             HAS(lasting(w->reports, m->t - 1) | lasting(w->reports, m->t), a) &&
-             !other_reading(w)) ||
+             HAS(lasting(w->reports, m->t - 1) | lasting(w->reports, m->t), a)) ||
             received_at(w->paths, w->posts[a], m->node) < m->t ||
             (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
             alerts |= ONE(a);
@@ -274,8 +273,7 @@ static void request(struct watch *w, const struct event *e)
     if (e->response == CONFLICT && w->suppressed == YES && (e->verb != ESCALATE || w->next != 0))
         judge(w, TRUTHFUL, "request_rejected", e->by,
               is_unaware(w, __builtin_ctz(e->nodes)) ? SENDER_UNAWARE : FAILED);
-    if (e->response > ACCEPTED || (is_retry && !other_reading(w)) ||
-        (e->response == NO_RESPONSE && other_reading(w)))
+    if (e->response > ACCEPTED || is_retry || (e->response == NO_RESPONSE && other_reading(w)))
         return;
     if (e->verb == ESCALATE && is_overtaken(w, e))
         return;
@@ -395,9 +393,6 @@ static void fire_again(struct watch *w, const struct event *e)
     } else if (w->notified_at >= w->resolved_at && w->level != NO_LEVEL) {
         w->covered_on_standby = 0;
         w->may_repeat = true;
-        /* A user who believes that the incident is resolved need not count as reached. */
-        if (HAS(w->record->org.stops, w->team) && other_reading(w))
-            w->reached_in_round = false;
         allow_page(w, ONE(w->level));
         p = promise(w, PAGED, "fires_again", ANYONE, w->now);
         p->basis = (struct event){.t = w->notified_at,
@@ -514,12 +509,6 @@ static void post(struct watch *w, const struct event *e)
         open_incident(w, e);
     } else if (w->is_open && (w->firing & ~w->dismissed) == 0) {
         resolve(w, e);
-    } else if (e->verb == FIRE && w->ack == NULL && w->step.check == NULL &&
-               (is_faulty(w->paths, w->path, w->now, w->now) || w->new_alerts_at > w->opened_at) &&
-               other_reading(w)) {
-        restart(w, PAGED,
-                "fires_after_policy"); /* The earlier alerts may be stale or acknowledged. */
-        w->step.due = next_contact(w->paths, sites_of(changed), w->now);
     } else if (e->verb == FIRE && w->ack != NULL && !w->is_snoozed &&
                next_contact(w->paths, sites_of(w->firing & ~changed), w->now + 2 * SLACK_S) >
                    w->now + 2 * SLACK_S &&
@@ -565,10 +554,7 @@ static void force_resolve(struct watch *w, const struct event *e)
 static void look(struct watch *w, const struct event *e)
 {
     int node = __builtin_ctz(e->nodes);
-    bool has_new_alerts = w->ack != NULL && w->step.check != NULL &&
-                          w->step.made + NEW_ALERTS_WAIT_S <= w->now + SLACK_S;
-    bool pages_for_them = (w->step.check != NULL && w->new_alerts_at > w->acknowledged_at) ||
-                          (has_new_alerts && other_reading(w));
+    bool pages_for_them = w->step.check != NULL && w->new_alerts_at > w->acknowledged_at;
     enum shown_state expected = !w->is_open                         ? SHOWN_CLOSED
                                 : w->ack != NULL && !pages_for_them ? SHOWN_ACKNOWLEDGED
                                                                     : SHOWN_TRIGGERED;

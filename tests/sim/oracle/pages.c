@@ -11,9 +11,6 @@ enum {
     SEND_TIMEOUT_S = 10,
 };
 
-static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat);
-static unsigned levels_of(const struct watch *w, const struct message *m);
-
 /* Records a failure, unless the sender could not know better. */
 static void object(struct watch *w, const struct message *m, enum rule rule, const char *check)
 {
@@ -27,14 +24,6 @@ static void object(struct watch *w, const struct message *m, enum rule rule, con
         w->lost_at = w->now;
     /* The sender continues its own escalation, so the next page may be for any level. */
     if (is_excused && m->is_page && m->method != BY_STANDBY && w->ack == NULL) {
-        /* The sender may not know of an override. */
-        unsigned levels =
-            w->next &
-            (levels_of(w, m) |
-             (w->team != TEAM_ROOT && HAS(3U << FIRST_MEMBER(w->team), m->to) ? ONE(PRIMARY) : 0));
-
-        if (m->method != BY_CALL && w->step.check != NULL && levels != 0 && other_reading(w))
-            take_step(w, m, __builtin_ctz(levels), false);
         w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
         w->paged |= ONE(m->to);
         w->not_before = w->begins = 0;

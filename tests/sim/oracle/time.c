@@ -142,8 +142,7 @@ static void follow_people(struct watch *w)
     w->moved_at = moves && !is_new ? w->now : w->moved_at;
     w->assignee = lost_assignee ? NOBODY : w->assignee;
     /* The incident is triggered while new alerts page the acknowledger. */
-    if (moves && w->ack != NULL && w->step.check != NULL && w->new_alerts_at > w->acknowledged_at &&
-        other_reading(w)) {
+    if (moves && w->ack != NULL && w->step.check != NULL && w->new_alerts_at > w->acknowledged_at) {
         set_acknowledgement_aside(w);
         w->ack = NULL;
     }
@@ -400,9 +399,6 @@ static void follow_suppression(struct watch *w)
         end_suppression(w, w->suppressed == NO &&
                                w->now - max_i64(w->loud_at[SITES], w->reopened_at) > 1 &&
                                !is_faulty(w->paths, w->path, w->loud_at[SITES], w->now));
-    if (kind == KIND_OFFICE && w->now == w->record->org.support_begins && w->outranks &&
-        other_reading(w))
-        restart(w, ESCALATES, "support_hours");
     if (w->is_low || w->is_waiting)
         uses(w, FEATURE_URGENCY);
     if (w->inhibited == YES)
