@@ -52,7 +52,8 @@ struct checker {
     struct occurrence is;
     int firing_at, open_at; /* The last seconds with a firing alert, and with a possible one. */
     int silenced_until[SITES], inhibited_until[SITES], held_until[SITES], cause_at[SITES];
-    unsigned teams;   /* The teams that have held the incident. */
+    unsigned witnesses[SITES]; /* The edges that can report the end of the source. */
+    unsigned teams;            /* The teams that have held the incident. */
     unsigned keyless; /* The edges that have not connected since they lost their databases. */
     bool is_low;
 };
@@ -229,9 +230,12 @@ static void follow_inhibition(struct checker *c)
              sources = sites_of(r->firing | r->stale | r->in_doubt);
 
     for (int site = 0; site < SITES; site++) {
+        /* If no edge has accepted the resolve, only an edge that had the source can end it. */
+        EACH_IN ((r->firing | r->stale | r->in_doubt) & OF_SITE(site), a)
+            c->witnesses[site] = r->reporters[a] != 0 ? r->reporters[a] : OF_SITE(site);
         if (sources & OF_SITE(site))
             c->cause_at[site] = c->now;
-        else if (connected & OF_SITE(site))
+        else if (connected & c->witnesses[site])
             c->cause_at[site] = 0;
         else if (c->cause_at[site] != 0 && c->now < c->cause_at[site] + UNCONFIRMED_MAX_S)
             sources |= OF_SITE(site);

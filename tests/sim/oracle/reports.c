@@ -85,6 +85,8 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
         /* An edge passes a resolve that is posted only once to its peer. */
         EACH_IN (a->is_repeated ? 0 : r->edges, edge)
             r->edges &= s->steady[edge] & EDGES & ~r->edges ? ~ONE(edge) : ~0U;
+        if (r->expires > 0)
+            ret->reporters[index] = (uint8_t)(r->is_resolved ? 0 : r->edges);
         if (r->is_withdrawn && t < r->expires && (!r->is_resolved || (r->edges & s->up)))
             ret->stale |= (uint8_t)ONE(index);
         if (!r->is_withdrawn && t < r->grace_ends && (r->interrupted & s->up))
