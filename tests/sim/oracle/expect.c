@@ -140,6 +140,15 @@ void count_unsent_run(struct watch *w)
         count_spaced_run(w);
 }
 
+static bool lacks_alert(const struct watch *w, int node)
+{
+    EACH_IN (w->audible, a) {
+        if (received_at(w->paths, w->posts[a], node) > w->now)
+            return true;
+    }
+    return false;
+}
+
 static void acknowledge(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
@@ -160,8 +169,9 @@ static void acknowledge(struct watch *w, const struct event *e)
         other_reading(w))
         return;
     /* An escalation that is already about new alerts continues if the answer leaves them out. */
-    if (e->verb == ANSWER && w->new_alerts_at > w->record->messages.v[e->message].t &&
-        (w->audible & ~alerts) && other_reading(w))
+    if ((m != NULL ? w->new_alerts_at > m->t && (w->audible & ~alerts)
+                   : w->new_alerts_at > w->opened_at && lacks_alert(w, node)) &&
+        other_reading(w))
         return;
     if (m != NULL && node < G1) {
         alerts &= sites_of(e->nodes);
@@ -342,6 +352,8 @@ static void fire_again(struct watch *w, const struct event *e)
 
     EACH_IN (w->record->org.nodes &GLOBALS, node)
         is_hidden |= resolve_known_at(w, (int)node) > w->resolved_at + EARLY_S;
+    /* M1: After a missed resolve, the earlier startsAt looks like a replica, which causes doubt. */
+    is_hidden |= w->unseen_gap_at > 0 && w->resolved_at < w->unseen_gap_at + EXPIRES_S;
     is_hidden &= is_faulty(w->paths, EDGES, 0, w->now + EARLY_S);
     if (is_hidden && gap >= notice_due && other_reading(w)) {
         judge(w, PAGED, "", NOBODY, HIDDEN_GAP);
@@ -425,7 +437,7 @@ static void begin_gap(struct watch *w, int alert)
 
     for (int t = w->now - REOPEN_WINDOW_S; t < w->now && has_timed_out; t++)
         has_timed_out = HAS(w->reports->at[t].in_doubt, alert);
-    for (int a = 0; a < ALERTS; a++)
+    EACH_IN (peers, a)
         w->gap_ends[a] = w->firing_ends[a];
     w->gap_ends[alert] = w->firing_ends[alert] = w->now + (has_timed_out ? 0 : REOPEN_WINDOW_S);
     EACH_IN ((w->firing & peers) == 0 && !is_flapping ? peers : 0, a)
@@ -474,6 +486,20 @@ static void note_missed_resolve(struct watch *w, const struct event *e)
     w->covered &= ~e->alerts;
 }
 
+/* M1: An episode that no edge has accepted still ends a gap, because its resolve is repeated. */
+static void note_missed_episode(struct watch *w, const struct event *e, bool is_accepted)
+{
+    bool has_ended = e->verb == RESOLVE && (w->missed & e->alerts) && !w->declared.once;
+
+    w->missed = e->verb == FIRE && !is_accepted ? w->missed | (e->alerts & ~w->firing)
+                                                : w->missed & ~e->alerts;
+    if (!has_ended)
+        return;
+    w->missed_end = w->now;
+    for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
+        p->due = p->what == A_NOTICE ? w->now + REOPEN_WINDOW_S : p->due;
+}
+
 static void post(struct watch *w, const struct event *e)
 {
     unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
@@ -489,6 +515,7 @@ static void post(struct watch *w, const struct event *e)
             !(sites_of(e->nodes) & s->up & ~e->nodes & ~s->steady[__builtin_ctz(e->nodes)]) ||
             !other_reading(w);
     }
+    note_missed_episode(w, e, is_accepted);
     if (is_accepted && e->verb == FIRE && changed == 0)
         note_missed_resolve(w, e);
     w->doubtful = (w->doubtful & ~e->alerts) | (e->verb == RESOLVE && !is_accepted ? changed : 0);
@@ -510,8 +537,9 @@ static void post(struct watch *w, const struct event *e)
     } else if (w->is_open && (w->firing & ~w->dismissed) == 0) {
         resolve(w, e);
     } else if (e->verb == FIRE && w->ack != NULL && !w->is_snoozed &&
-               next_contact(w->paths, sites_of(w->firing & ~changed), w->now + 2 * SLACK_S) >
-                   w->now + 2 * SLACK_S &&
+               !(w->paths->at[w->now].connected &
+                 w->paths->at[min_i64(w->now + 2 * SLACK_S, RUN_MAX_S)].connected &
+                 sites_of(w->firing & ~changed)) &&
                other_reading(w)) {
         w->reopened_ack_ends = w->now + REOPEN_WINDOW_S;
     }

@@ -87,17 +87,6 @@ static int waiting_since(const struct record *r, const struct message *m)
     return since;
 }
 
-/* R3: Paging duty returns only when no page is pending, which may be long after the fault. */
-static bool has_duty_moved(const struct record *r, const struct message *m, int since)
-{
-    VEC_EACH (&r->messages, const struct message, o) {
-        if (o->is_page && o->incidents != 0 && o->node >= G1 && o->node != m->node &&
-            o->t >= since && o->t <= m->t + DIGEST_S)
-            return m->node >= G1;
-    }
-    return false;
-}
-
 /* M8: A node loses the response to a page that it cancels because its user has gone off call. */
 static bool was_canceled(const struct record *r, const struct event *e, const struct message *m)
 {
@@ -114,9 +103,8 @@ static bool is_mark_explained(const struct paths *p, const struct message *m)
     int since = (int)min_i64(m->t - EXPLAINS_S, waiting_since(p->record, m));
     bool is_explained = false;
 
-    if (m->mark == MARKED_OTHER)
-        since = has_duty_moved(p->record, m, since) ? 0 : since - DUTY_RETURNS_S;
-    if (m->has_missed_alarm) /* M2: The outage is its cause. */
+    /* M8: A needless mark after a real failure is harmless. M2: An outage causes that alarm. */
+    if (m->mark != MARKED_AMBIGUOUS_SEND || m->has_missed_alarm)
         since = 0;
     VEC_EACH (&p->record->events, const struct event, e)
         is_explained |= explains(e, m, since) ||

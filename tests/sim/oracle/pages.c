@@ -11,6 +11,22 @@ enum {
     SEND_TIMEOUT_S = 10,
 };
 
+/* M8: Separated nodes continue their own runs, and either may remain after the reconnect. The next
+ * page may therefore be for any level, and is due one delay after this page. */
+static void follow_separate_run(struct watch *w, const struct message *m)
+{
+    if (w->ack != NULL)
+        return;
+    w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
+    w->paged |= ONE(m->to);
+    w->not_before = w->begins = 0;
+    w->has_diverged = true;
+    w->reached |= m->delivery == DELIVERED;
+    w->step.due = (int)max_i64(w->step.due,
+                               w->now + w->record->org.delay[m->to == RITA ? TEAM_ROOT : w->team]);
+    w->level = m->to == RITA ? ROOT : w->level;
+}
+
 /* Records a failure, unless the sender could not know better. */
 static void object(struct watch *w, const struct message *m, enum rule rule, const char *check)
 {
@@ -22,17 +38,8 @@ static void object(struct watch *w, const struct message *m, enum rule rule, con
         w->quiet = SENDER_UNAWARE;
     if (!is_excused && rule != ENDS && m->method != BY_CALL)
         w->lost_at = w->now;
-    /* The sender continues its own escalation, so the next page may be for any level. */
-    if (is_excused && m->is_page && m->method != BY_STANDBY && w->ack == NULL) {
-        w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
-        w->paged |= ONE(m->to);
-        w->not_before = w->begins = 0;
-        w->has_diverged = true;
-        w->reached |= m->delivery == DELIVERED;
-        w->step.due = (int)max_i64(
-            w->step.due, w->now + w->record->org.delay[m->to == RITA ? TEAM_ROOT : w->team]);
-        w->level = m->to == RITA ? ROOT : w->level;
-    }
+    if (is_excused && m->is_page && m->method != BY_STANDBY)
+        follow_separate_run(w, m);
 }
 
 /* Marks the promises that the message keeps. Returns whether one of them names its recipient. */
@@ -42,6 +49,9 @@ static bool keep_promises(struct watch *w, const struct message *m)
     bool is_named = false;
 
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
+        /* R8: After a drop in urgency, an email takes the place of a pending call. */
+        is_named |= p->check != NULL && p->what == A_CALL && m->is_page && m->method == BY_MAIL &&
+                    HAS(p->people, m->to) && w->high_at < p->due && w->now <= p->due + DIGEST_S;
         if (p->check == NULL || p->what != what || !HAS(p->people, m->to) ||
             !HAS(p->senders, m->node))
             continue;
@@ -207,6 +217,7 @@ static void take_step(struct watch *w, const struct message *m, enum level level
         w->is_snoozed = false;
         w->covered = w->maybe_covered = w->covered_on_standby = 0;
         w->round = resumes ? w->round : 0;
+        w->goes_to_root &= resumes; /* R7: The answer has ended the request. */
     } else if (level == PRIMARY && w->policy_level == SECONDARY && !is_repeat) {
         w->round++;
         w->reached_in_round = false;
@@ -244,6 +255,11 @@ static unsigned levels_of(const struct watch *w, const struct message *m)
     return levels;
 }
 
+static bool awaits_response(const struct watch *w, const struct message *m)
+{
+    return m->is_unconfirmed || w->paths->at[m->t].slow_provider;
+}
+
 static void judge_policy_page(struct watch *w, const struct message *m, bool is_named)
 {
     unsigned levels = levels_of(w, m), next = w->step.check != NULL ? levels & w->next : 0;
@@ -252,9 +268,16 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
 
     if (last != NULL && w->unconfirmed_notice[m->to] != NULL &&
         last->t - w->unconfirmed_notice[m->to]->t <=
-            (w->unconfirmed_notice[m->to]->is_unconfirmed ? SEND_TIMEOUT_S : 0)) {
+            (awaits_response(w, w->unconfirmed_notice[m->to]) ? SEND_TIMEOUT_S : 0)) {
         is_named = true;
+        w->may_repeat = true;
         w->unconfirmed_notice[m->to] = NULL;
+    }
+    /* M4: The run for the uncovered firings begins only when the answer has arrived. */
+    if (w->ack != NULL && w->ack->t < w->now && known_at(w->paths, w->ack, m->node) > w->now &&
+        other_reading(w)) {
+        judge(w, RIGHT_PERSON, "", m->to, SENDER_UNAWARE);
+        return;
     }
     /* R8: A successor's page does not repeat the step. */
     if (w->may_repeat && HAS(levels, w->level) && (next == 0 || is_early || other_reading(w)) &&
@@ -262,7 +285,7 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
         take_step(w, m, w->level, true);
     } else if (next != 0 && !(is_named && other_reading(w)) &&
                !(is_early && (is_named || (HAS(next, w->level) && m->mark != UNMARKED)))) {
-        if (is_early && !is_unaware(w, m->node))
+        if (is_early && !is_unaware(w, m->node) && !w->has_separate_run)
             judge(w, RIGHT_PERSON,
                   w->repeat_restarts_delay ? "step_while_suppressed" : "early_step", m->to, FAILED);
         take_step(w, m,
@@ -276,9 +299,11 @@ static void judge_policy_page(struct watch *w, const struct message *m, bool is_
             return;
     } else if (!is_named &&
                (w->now - max_i64(w->reassigned_at, w->primary_since) > QUIET_AFTER_S ||
-                (w->former_primary == NOBODY && levels == 0 && is_unaware(w, m->node))) &&
+                (levels == 0 && is_unaware(w, m->node))) &&
                w->paging != NO) {
-        if (last == NULL || !(HAS(w->paged, m->to) && (levels & ~ONE(ACKNOWLEDGER))))
+        if (w->has_separate_run && w->ack == NULL && m->mark != UNMARKED && levels != 0)
+            follow_separate_run(w, m);
+        else if (last == NULL || !(HAS(w->paged, m->to) && (levels & ~ONE(ACKNOWLEDGER))))
             object(w, m, RIGHT_PERSON, levels != 0 ? "out_of_order" : "not_named");
         else if (m->mark == UNMARKED)
             object(w, m, ONCE, "paged_again");
@@ -303,8 +328,10 @@ static void judge_standby_page(struct watch *w, const struct message *m)
     w->next_standby_step = next;
     if (w->last_page[1][m->to] == NULL)
         w->standby_flaps[m->node / 2] =
-            w->standby_notified_at[m->node / 2] > 0 &&
-            w->now < w->standby_notified_at[m->node / 2] + REOPEN_WINDOW_S;
+            (w->standby_notified_at[m->node / 2] > 0 &&
+             w->now < w->standby_notified_at[m->node / 2] + REOPEN_WINDOW_S) ||
+            (w->end != NULL && w->end->verb == FORCE_RESOLVE &&
+             known_at(w->paths, w->end, m->node) > w->now);
     judge(w, RIGHT_PERSON, "standby_while_connected", m->to,
           is_faulty(w->paths, site, w->now - STANDBY_ENDS_S, w->now) ? MET : FAILED);
     promise(w, ESCALATES, "next_standby_step", ANYONE, next)->senders = site;
@@ -421,15 +448,17 @@ static void judge_notice(struct watch *w, const struct message *m)
     w->notified_by |= ONE(m->node);
     if (m->node < G1)
         w->standby_notified_at[m->node / 2] = w->now;
-    /* A node that lacks one site's alerts has seen the incident resolve. */
-    w->is_flapping |=
-        w->is_open && m->node >= G1 &&
+    /* M1: A node that lacks one site's alerts has seen the incident resolve. */
+    if (w->is_open && m->node >= G1 &&
         (is_unaware(w, m->node) || !(w->firing & ~w->doubtful) || w->reopened_at == w->now) &&
-        other_reading(w);
+        other_reading(w)) {
+        w->is_flapping = true;
+        w->unseen_gap_at = w->now;
+    }
     w->last_page[m->method == BY_STANDBY][m->to] = NULL;
     /* A notification that has had no response yet may arrive after the next page, which is then
      * repeated. */
-    w->unconfirmed_notice[m->to] = m->is_unconfirmed || w->reopened_at == w->now ? m : NULL;
+    w->unconfirmed_notice[m->to] = awaits_response(w, m) || w->reopened_at == w->now ? m : NULL;
     /* A user who was wrongly notified may be paged again. */
     w->may_repeat |= w->is_open && m->node >= G1 && HAS(levels_of(w, m), w->level);
     EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
@@ -459,6 +488,14 @@ static void note_named(struct watch *w, const struct message *m)
         w->maybe_named |= w->firing_began[a] + 1 >= w->now ? ONE(a) : 0;
 }
 
+/* Returns whether only other global nodes are in contact with the incident's sites. */
+static bool is_isolated(const struct watch *w, int node)
+{
+    const struct second *s = &w->paths->at[w->now];
+
+    return !(s->links[node] & (w->path | GLOBALS)) && (s->connected & w->path);
+}
+
 void pages_judge(struct watch *w, const struct message *m)
 {
     const struct message *first = earlier_copy(w, m);
@@ -484,6 +521,10 @@ void pages_judge(struct watch *w, const struct message *m)
         return;
     }
     note_named(w, m);
+    if (m->node >= G1 && m->method != BY_CALL)
+        w->has_separate_run =
+            m->mark != UNMARKED &&
+            (w->has_separate_run || is_unaware(w, m->node) || is_isolated(w, m->node));
     /* M1: The run and the acknowledgement end when a node learns of a gap that it could not see. */
     if (w->unseen_gap_at > 0 && w->is_open && (w->ack == NULL || w->ack->t < w->unseen_gap_at) &&
         m->node >= G1 && m->method != BY_CALL && HAS(levels_of(w, m), first_level(w)) &&
@@ -505,6 +546,10 @@ void pages_judge(struct watch *w, const struct message *m)
         if (!keep_promises(w, m) && !is_requested && !may_be_called(w, m))
             object(w, m, RIGHT_PERSON, "call_not_named");
         w->called |= m->delivery == DELIVERED ? ONE(m->to) : 0;
+        /* R9: A step in which a call has reached someone gets its full delay. */
+        if (m->delivery == DELIVERED && w->level == SECONDARY && w->step.made == w->level_at &&
+            w->step.rule == ESCALATES)
+            w->step.due = (int)max_i64(w->step.due, w->level_at + w->record->org.delay[w->team]);
     } else if (first != NULL) {
         judge(w, ONCE, "unmarked_copy", m->to, judge_copy(w, first, m));
         if (m->mark != UNMARKED && is_needless_copy(w, first, m))
@@ -524,6 +569,8 @@ void pages_judge(struct watch *w, const struct message *m)
             w->may_repeat = true;
             w->not_before = 0;
             judge_policy_page(w, m, true);
+        } else if (first->node != m->node && m->node >= G1 && w->has_separate_run) {
+            follow_separate_run(w, m);
         }
     } else {
         is_named = keep_promises(w, m) || replaces_text(w, m);

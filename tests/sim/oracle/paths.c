@@ -4,6 +4,7 @@
 enum {
     FAST_FAILOVER_S = 7,
     FAST_FAILOVER_READY_S = 150, /* The time without faults after which fast failover applies. */
+    DUTY_RETURNS_S = 300,
     FULL_FAILOVER_S = 40,
     HANDOVER_S = 8, /* A global node is stopped, or an edge fails. */
     REGAIN_S = 20,  /* A node restarts, or a link is repaired. */
@@ -49,6 +50,7 @@ static void apply_fault(struct paths *p, const struct event *e)
 {
     DURING (p, e->t, e->t + e->span, s) {
         s->faulty |= paths_of(e);
+        s->slow_provider |= e->verb == PROVIDER_SLOW;
         if (e->verb <= WIPE)
             s->up &= ~e->nodes;
         if (e->verb == CONGEST || e->verb == FREEZE)
@@ -105,6 +107,16 @@ static void pause_paging(struct paths *p, unsigned paths, int from, int span)
         s->failing_over |= paths;
 }
 
+/* R3: Paging duty returns to a repaired node, and fast failover pauses after each move. */
+static bool prevents_fast_failover(const struct event *fault, int t)
+{
+    int since = t - fault->t - fault->span;
+
+    return since < FAST_FAILOVER_READY_S ||
+           (((fault->nodes | fault->others) & GLOBALS) && since >= DUTY_RETURNS_S &&
+            since < DUTY_RETURNS_S + FULL_FAILOVER_S);
+}
+
 static void allow_failover(struct paths *p, const struct event *e)
 {
     unsigned paths = paths_of(e), involved = e->nodes | e->others;
@@ -115,7 +127,7 @@ static void allow_failover(struct paths *p, const struct event *e)
 
     VEC_EACH (&p->record->events, const struct event, other) {
         if (other != e && is_fault(other) && other->verb < PROVIDER_DOWN && other->t <= e->t + 7 &&
-            other->t + other->span + FAST_FAILOVER_READY_S > e->t && (paths_of(other) & paths))
+            prevents_fast_failover(other, e->t) && (paths_of(other) & paths))
             is_fast = false;
     }
     span = at_edge           ? HANDOVER_S

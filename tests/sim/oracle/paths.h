@@ -16,7 +16,7 @@ struct second {
     unsigned faulty;       /* A fault is active. */
     unsigned failing_over; /* Paging may pause. */
     unsigned unreachable;  /* The global tier may be waiting for silent_after. */
-    bool no_provider;
+    bool no_provider, slow_provider;
     int next_contact[G1]; /* When each edge is next connected, or NEVER. */
 };
 

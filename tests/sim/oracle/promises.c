@@ -49,14 +49,26 @@ void promise_step(struct watch *w, enum rule rule, const char *check, unsigned l
     w->begins_run = w->run_has_begun = w->may_repeat = w->repeat_restarts_delay = false;
 }
 
+/* R2: An edge passes an alert that the global tier has confirmed to its peer only on standby. */
+static bool was_never_shared(const struct watch *w, int alert)
+{
+    const struct event *post = w->posts[alert];
+
+    return post->others != 0 && !w->declared.once && w->next_standby_step < post->t &&
+           (w->paths->at[post->t].connected & post->nodes) &&
+           !(w->reports->at[w->now].holders[alert] & w->paths->at[w->now].up);
+}
+
 /* Returns the nodes that may send the message. Standby pages only for its own urgent alerts, and it
  * does not page separately for twins. */
 static unsigned senders_of(const struct watch *w, const struct promise *p)
 {
     bool is_held = w->is_low || w->is_waiting || w->record->org.standby_user == NOBODY ||
                    w->declared.twin != 0;
-    unsigned edges = sites_of(w->audible & ~w->covered & ~w->covered_on_standby) & w->path;
+    unsigned edges = 0;
 
+    EACH_IN (w->audible & ~w->covered & ~w->covered_on_standby, a)
+        edges |= was_never_shared(w, (int)a) ? 0 : sites_of(ONE(a)) & w->path;
     /* R4: A site that has not heard of the end of an inhibition still holds its alerts. */
     for (int site = 0;
          site < SITES && w->inhibited_at > 0 && w->now < w->inhibited_at + UNCONFIRMED_MAX_S;
@@ -77,8 +89,12 @@ static int deadline(const struct watch *w, const struct promise *p, int t)
     const struct message *waits_for = NULL;
 
     VEC_EACH (&w->record->messages, const struct message, m) {
+        /* The sender may not know of an override. */
+        bool is_primary = w->primary != NOBODY && m->t + DIGEST_S > ready && m->t <= ready &&
+                          HAS(people, w->primary) && HAS(3U << FIRST_MEMBER(w->team), m->to) &&
+                          is_unaware(w, m->node);
         bool is_recipient =
-            HAS(people, m->to) || (m->method == BY_STANDBY && HAS(senders, m->node));
+            HAS(people, m->to) || is_primary || (m->method == BY_STANDBY && HAS(senders, m->node));
 
         if (has_digests && is_recipient && m->t <= ready + SLACK_S &&
             m->is_page == (p->what != A_NOTICE) && (m->method == BY_CALL) == (p->what == A_CALL) &&
@@ -172,6 +188,13 @@ static int limit(const struct watch *w, const struct promise *p, enum outcome *r
         informed[1][node] = is_action ? known_at(w->paths, p->cause, (int)node) : 0;
         if (p->what == A_PAGE && p->basis.nodes != 0 && node >= G1)
             informed[1][node] = known_at(w->paths, &p->basis, (int)node);
+        /* M2: Until a forced resolve arrives, a new firing only joins the current run. */
+        if (p->rule == PAGED && w->end != NULL && w->end->verb == FORCE_RESOLVE)
+            informed[1][node] =
+                (int)max_i64(informed[1][node], known_at(w->paths, w->end, (int)node));
+        if (p == &w->step && w->request != NULL && w->request->verb == ESCALATE && node >= G1)
+            informed[1][node] =
+                (int)max_i64(informed[1][node], known_at(w->paths, w->request, (int)node));
         if (w->reassignment != NULL && node >= G1 && p->what != A_NOTICE)
             informed[1][node] =
                 (int)max_i64(informed[1][node], known_at(w->paths, w->reassignment, (int)node));
@@ -318,6 +341,10 @@ bool is_unaware(const struct watch *w, int node)
             (is_post && (e != w->posts[__builtin_ctz(e->alerts)] ||
                          (node < G1 && !(sites_of(ONE(node)) & e->alerts)))))
             continue;
+        /* R2: A connected edge does not pass its alerts to its peer. */
+        if (e->verb == FIRE && HAS(e->others, node) && !w->declared.once &&
+            (w->paths->at[w->now].connected & w->paths->at[e->t].connected & e->nodes))
+            return true;
         /* R1: The report of a connected edge stands until its peer's silence has reached it. */
         EACH_IN (e->verb == SILENCE && w->now < e->t + e->span
                      ? sites_of(e->nodes) & w->path & w->paths->at[w->now].connected
@@ -326,7 +353,8 @@ bool is_unaware(const struct watch *w, int node)
             if (received_at(w->paths, e, (int)edge) > max_i64(w->now - QUIET_AFTER_S, e->t))
                 return true;
         }
-        if (known_at(w->paths, e, node) > max_i64(w->now - QUIET_AFTER_S, e->t) &&
+        if ((is_post && node < G1 ? received_at : known_at)(w->paths, e, node) >
+                max_i64(w->now - QUIET_AFTER_S, e->t) &&
             !(e->t <= known_until && (e->nodes & w->path)))
             return true;
     }

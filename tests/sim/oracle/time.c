@@ -5,6 +5,7 @@
 enum {
     NOTICE_MAX_S = 30,
     OVERRIDE_RETRY_S = 30,
+    PEER_ALIVE_S = 25,
     SOURCE_WAIT_S = 10,
     INHIBITION_LINGERS_S = 60,
     STANDBY_HOLD_S = 120, /* A hold lasts at most 10 minutes, so only its beginning is certain. */
@@ -125,6 +126,12 @@ static bool remove_acknowledgers(struct watch *w)
     return false;
 }
 
+/* R8: An incident moves once all nodes that still count as live have the new configuration. */
+static bool has_just_lost_node(const struct watch *w)
+{
+    return w->paths->at[max_i64(0, w->now - PEER_ALIVE_S)].up & ~w->paths->at[w->now].up & GLOBALS;
+}
+
 /* R8: Follows the holder and the people behind its steps. */
 static void follow_people(struct watch *w)
 {
@@ -157,6 +164,7 @@ static void follow_people(struct watch *w)
                w->ack == NULL) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, moves ? "new_owner" : "successor");
+        w->step.due += moves && has_just_lost_node(w) ? PEER_ALIVE_S : 0;
         w->goes_to_root = goes_to_root;
         w->next |= w->team != TEAM_ROOT ? ONE(PRIMARY) : 0; /* The assignee may have been paged. */
         w->step.senders = GLOBALS;                          /* R4: Standby knows no teams. */
@@ -231,6 +239,10 @@ static bool is_resolve_under_way(const struct watch *w)
 {
     if (w->is_open || w->now >= w->resolved_at + UNCONFIRMED_MAX_S)
         return false;
+    /* M5: After a missed resolve, the earlier startsAt looks like a replica, which causes doubt. */
+    if (w->unseen_gap_at > 0 && w->resolved_at < w->unseen_gap_at + EXPIRES_S &&
+        w->now < w->resolved_at + REOPEN_WINDOW_S)
+        return true;
     EACH_IN (w->members, a) {
         unsigned site = sites_of(ONE(a));
 
@@ -291,8 +303,11 @@ static void follow_as_source(struct watch *w)
         w->resolved_while_suppressed && (w->members & ~silenced_alerts(w)) &&
         (w->reached || w->ack != NULL))
         answer = MAYBE;
-    /* R1: A resolve that has not arrived leaves the inhibition unconfirmed. */
-    if (answer == NO && inhibits[-1] != NO && is_resolve_under_way(w))
+    /* R1: A resolve or a silence that has not arrived leaves the inhibition unconfirmed. */
+    if (answer == NO && inhibits[-1] != NO &&
+        (is_resolve_under_way(w) ||
+         (w->is_open && w->audible == 0 &&
+          next_contact(w->paths, sites_of(w->firing), w->loud_at[SITES]) > w->now)))
         answer = MAYBE;
     if (next_contact(w->paths, w->path, (int)max_i64(0, w->now - UNCONFIRMED_MAX_S)) > w->now)
         answer = NO;
@@ -301,7 +316,7 @@ static void follow_as_source(struct watch *w)
     *inhibits = (uint8_t)max_i64(*inhibits, answer);
     /* A source that has reached no one only delays its targets while its own page is under way. */
     if ((answer == NO && w->now != w->resolved_at) ||
-        (!w->reached && w->called == 0 && w->ack == NULL))
+        (!w->reached && w->called == 0 && w->ack == NULL && w->next_standby_step < w->now))
         return;
     /* A silence or a reload may have come just before the resolve. */
     bool is_certain = answer == NO && inhibits[-1] == YES && (w->members & ~silenced_alerts(w)) &&
@@ -572,7 +587,9 @@ void expect_second(struct watch *w)
             w->loud_at[site] = w->now;
     }
     /* M6: Standby sets the pace only until the reconnect. It never postpones the team's step. */
-    if (w->level != NO_LEVEL && (w->step.senders & EDGES) &&
+    if ((w->level != NO_LEVEL ||
+         w->step.made == w->next_standby_step - w->record->org.standby_delay) &&
+        (w->step.senders & EDGES) &&
         next_contact(w->paths, sites_of(w->audible & ~w->covered), w->now) > w->now)
         continue_on_standby(w);
     if (w->paging == NO && before != NO) {
@@ -589,6 +606,7 @@ void expect_second(struct watch *w)
         if (m == NULL)
             continue;
         is_flapping = w->is_flapping || w->unseen_gap_at > 0 ||
+                      (w->missed_end > 0 && w->missed_end + REOPEN_WINDOW_S > w->opened_at) ||
                       (m->node < G1 && w->standby_flaps[m->node / 2]);
         p = promise(w, ENDS,
                     m->t <= max_i64(w->reassigned_at, w->moved_at) ? "former_holder_not_notified"

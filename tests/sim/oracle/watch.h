@@ -12,7 +12,6 @@ enum {
     DIGEST_S = 60,
     NOTICE_DUE_S = 15,
     NEW_ALERTS_WAIT_S = 30,
-    DUTY_RETURNS_S = 300, /* R3 */
     UNCONFIRMED_MAX_S = 600,
 };
 
@@ -71,6 +70,8 @@ struct watch {
     int gap_ends[ALERTS]; /* `firing_ends` if the resolved notification does not become due. */
     bool dismissed_while_flapping;
     int unseen_gap_at;   /* The end of a gap that an outage has hidden from the nodes, or 0. */
+    unsigned missed;     /* The firing alerts that no edge has accepted. */
+    int missed_end;      /* When such an alert last resolved, or 0. */
     unsigned snoozed;    /* The alerts whose later firings a snooze covers. */
     bool run_has_begun;  /* With `begins_run`, only the page is still waiting for its digest. */
     int renewed_at;      /* When the incident last reopened with new firings. */
@@ -108,8 +109,9 @@ struct watch {
     /* The escalation. `step` is the next page of the policy, to one of the levels in `next`. */
     enum level level, policy_level; /* They differ while an assignee is paged. */
     int begins;                     /* The earliest time at which the next step can begin. */
-    bool has_diverged;    /* A node that could not know better has taken steps of its own. */
-    bool has_new_primary; /* The primary has changed while no one had to answer. */
+    bool has_diverged;     /* A node that could not know better has taken steps of its own. */
+    bool has_separate_run; /* Such a node has paged, and all pages since then were marked. */
+    bool has_new_primary;  /* The primary has changed while no one had to answer. */
     int round, level_at, not_before, next_standby_step;
     unsigned next;
     struct promise step, promises[32];
