@@ -343,6 +343,9 @@ static enum member_change classify_change(const struct member *m, const struct m
                    : MEMBER_RESOLVED;
     if (!known || !old->firing)
         return MEMBER_OPENED;
+    /* The rows that ended one episode and began the next were skipped, for example by the relay. */
+    if (old->epoch == row->epoch && old->episode < row->episode && row->episode < row->seq)
+        return MEMBER_OPENED;
     /* An edge that was restored from a backup reuses episode numbers in its new epoch. */
     if ((old->episode != row->episode ||
          (old->epoch != row->epoch && old->starts_wall_ms != row->starts_wall_ms)) &&
