@@ -65,6 +65,8 @@ void unrelayed_write_cleared(struct json_writer *w, const struct global *g,
     }
     if (cleared.n > 0)
         stream_cursors_write(w, "cleared", &cleared);
+    if (cleared.n > 0 && !i->resolved && i->ended_wall_ms > 0)
+        json_put_i64(w, "cleared_at_ms", i->ended_wall_ms);
     if (released.n > 0)
         stream_cursors_write(w, "released", &released);
     stream_cursors_clear(&released);
@@ -81,7 +83,7 @@ void unrelayed_apply_cleared(struct global *g, struct incident *i, const struct 
 
     if (i->resolved ||
         JSON_GET(mirror, NULL, INTO_OBJECT("cleared", &o), INTO_OBJECT("released", &rows),
-                 INTO("ended_at_ms", &ended_wall_ms)) < 0 ||
+                 INTO("cleared_at_ms", &ended_wall_ms), INTO("ended_at_ms", &ended_wall_ms)) < 0 ||
         o == NULL)
         return;
     stream_cursors_read(o, &cleared);

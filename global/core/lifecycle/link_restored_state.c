@@ -36,7 +36,9 @@ static void restore_activity(const struct global *g, struct incident *i)
     struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        gaps_note_member(g, i, m);
+        /* A report that was released at an unknown time must not count as firing until now. */
+        if (!m->s.firing || m->holds_open || m->ended_elsewhere_wall_ms > 0)
+            gaps_note_member(g, i, m);
         began_ms = max_i64(began_ms, m->firing.episode.from_mono_ms);
         m->gaps = (unsigned)min_i64(m->gaps, i->ends.gaps);
     }

@@ -78,6 +78,9 @@ struct time_span episode_of_row(const struct global *g, const struct member *m,
     int64_t to_ms = min_i64(event_mono(g, m, row->resolved_age_ms, row->ends_wall_ms),
                             end_at_peer(m, row->starts_wall_ms, from_ms));
 
+    if (m->s.firing && !m->holds_open && m->ended_elsewhere_wall_ms > 0 &&
+        row->episode == m->s.episode)
+        to_ms = min_i64(to_ms, member_ended_episode(g, m).to_mono_ms);
     /* The edge has received only the resolve, which senders repeat long after the end. */
     if (row->age_ms >= 0 && row->transitions == 1 && row->ends_wall_ms > 0)
         to_ms = min_i64(to_ms, past_wall_to_mono(g, row->ends_wall_ms));
@@ -171,6 +174,10 @@ static struct time_span previous_episode(const struct global *g, const struct me
     bool has_ended = known && (!m->s.firing || m->ended_elsewhere_wall_ms > 0);
     struct time_span ret = has_ended ? member_ended_episode(g, m) : no_span;
 
+    /* A stale report never bridges a gap. This one was released after the next episode began. */
+    if (m->s.firing && row->age_ms >= 0 && row->episode != m->s.episode &&
+        ret.to_mono_ms > began_mono_ms)
+        ret = no_span;
     /* The relay skips the episodes in between, but the edge has seen no gap that ends a firing. */
     if (row->is_relayed && known && row->gap_ms >= 0 && row->epoch == m->s.epoch &&
         row->first_episode != 0 && row->first_episode <= m->s.episode)
