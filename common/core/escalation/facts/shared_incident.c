@@ -227,7 +227,12 @@ unsigned shared_incident_merge_progress(struct shared_incident *s,
         (other->new_alerts.rounds == s->new_alerts.rounds &&
          other->new_alerts.wall_ms < s->new_alerts.wall_ms))
         s->new_alerts.wall_ms = other->new_alerts.wall_ms;
-    stream_cursors_add_all(&s->notified_known, &other->notified_known);
+    /* M3: a forced resolve covers the rows that its node knew, and not those of a concurrent step.
+     */
+    if (other->forced && !s->forced)
+        stream_cursors_clear(&s->notified_known);
+    if (other->forced || !s->forced)
+        stream_cursors_add_all(&s->notified_known, &other->notified_known);
     if (other->rounds < UINT32_MAX) /* The next round must still have a number. */
         (void)RAISE(s->rounds, other->rounds);
     (void)RAISE(s->severity_paged, other->severity_paged);
