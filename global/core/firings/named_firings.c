@@ -150,7 +150,7 @@ static bool is_named(const struct global *g, const struct incident *i, const str
                               : !has_failed && member_episode_is_in_set(m, &stepped);
 }
 
-static bool awaits_page(const struct global *g, const struct incident *i, const struct member *m)
+bool named_awaits_page(const struct global *g, const struct incident *i, const struct member *m)
 {
     return !m->covered && !member_suppressed(m) && !is_named(g, i, m);
 }
@@ -170,7 +170,7 @@ void named_note_member(struct global *g, struct incident *i, struct member *m)
         message_facts_extend(&i->messages, message, &late);
         firing_set_clear(&late);
     }
-    if ((i->unnamed_since_mono_ms == 0 || i->terminal != NULL) && awaits_page(g, i, m))
+    if ((i->unnamed_since_mono_ms == 0 || i->terminal != NULL) && named_awaits_page(g, i, m))
         new_alert_begin_wait(g, m, &m->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);
 }
 
@@ -181,7 +181,7 @@ void named_review(const struct global *g, struct incident *i)
     if (i->unnamed_since_mono_ms == 0)
         return;
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (awaits_page(g, i, m))
+        if (named_awaits_page(g, i, m))
             return;
     }
     i->unnamed_since_mono_ms = 0;

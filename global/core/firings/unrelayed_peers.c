@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -243,4 +244,19 @@ bool unrelayed_peer_may_lack(const struct global *g, const struct incident *i, s
     }
     return node.n > 0 && !str_eq_c(node, node_name(g)) && !TAILQ_EMPTY(&i->holding) &&
            mirror_find(g, node, incident_id(i)) == NULL;
+}
+
+bool unrelayed_peer_cannot_name(const struct global *g, const struct incident *i, struct str node)
+{
+    if (i->at.step < 0 || str_eq_c(node, node_name(g)) || node_status_relays(g, node))
+        return false;
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        if (!first->site->duty || !node_status_peer_lost(g, first->site))
+            continue;
+        for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
+            if (named_awaits_page(g, i, m))
+                return true;
+        }
+    }
+    return false;
 }

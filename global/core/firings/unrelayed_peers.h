@@ -37,3 +37,6 @@ struct str unrelayed_firing_peer(const struct global *g, const struct incident *
 bool unrelayed_peer_may_reopen(const struct global *g, const struct incident *i);
 /* Returns whether the node shows no sign of an incident that only silent edges have reported. */
 bool unrelayed_peer_may_lack(const struct global *g, const struct incident *i, struct str node);
+/* M2: returns whether a firing still needs a page that the node may be unable to send, because a
+ * peer has lost the firing's site. */
+bool unrelayed_peer_cannot_name(const struct global *g, const struct incident *i, struct str node);

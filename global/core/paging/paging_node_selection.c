@@ -101,6 +101,8 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     if (self) {
         add_candidate(&c, str_from(node_name(g)));
         add_candidate(&c, unrelayed_firing_peer(g, i));
+        if (unrelayed_peer_cannot_name(g, i, c.winner))
+            c.winner = str_from(node_name(g));
     } else if (incident_is_unreachable(g, i)) {
         c.winner = unrelayed_firing_peer(g, i);
         self = c.winner.n == 0;
