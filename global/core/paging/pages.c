@@ -627,9 +627,7 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
     /* The preferred node is sending the page, or its failure has not been detected yet. */
     if (p->incident->claim != CLAIM_HERE &&
         escalate_pager(g, p->incident, &winner) == PAGER_OTHER &&
-        !pager_is_absent(g, p->incident, winner) &&
-        !(p->incident->system != NULL && global_cluster_liveness(g, winner) == CLUSTER_NODE_DEAD &&
-          pager_takeover_rank(g, p->incident) == 0))
+        !pager_is_absent(g, p->incident, winner))
         return node_now(g).mono_ms + PAGE_TAKEOVER_WAIT_MS;
     if (!escalate_may_send(g, p->incident)) {
         p->held_mono_ms = node_now(g).mono_ms;

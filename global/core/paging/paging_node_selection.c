@@ -181,5 +181,9 @@ bool pager_is_absent(const struct global *g, const struct incident *i, struct st
 {
     const struct mirror *m = mirror_find(g, winner, incident_id(i));
 
+    /* No lease reports the failure for an incident without alerts, so the cluster decides. */
+    if (i->system != NULL && global_cluster_liveness(g, winner) == CLUSTER_NODE_DEAD &&
+        pager_takeover_rank(g, i) == 0)
+        return true;
     return global_node_gone(g, winner) || (m != NULL && m->yields);
 }
