@@ -83,11 +83,15 @@ void generation_reuse(struct global *g, struct incident *i)
     incident_move_last(g, i);
 }
 
-/* A released report that counts again joins now, and not when its episode began. */
-static int64_t member_joins_mono(const struct global *g, const struct member *m)
+/* A released report that counts again joins now, unless it has begun a new episode since. */
+static int64_t member_joins_mono(const struct global *g, const struct incident *last,
+                                 const struct member *m)
 {
-    return m->opened_mono_ms == node_now(g).mono_ms ? m->firing.episode.from_mono_ms
-                                                    : node_now(g).mono_ms;
+    int64_t began_ms = m->firing.episode.from_mono_ms;
+
+    return m->opened_mono_ms == node_now(g).mono_ms || began_ms > incident_idle_since_mono(last)
+               ? began_ms
+               : node_now(g).mono_ms;
 }
 
 int64_t generation_gap_ms(const struct global *g, const struct incident *last,
@@ -106,10 +110,12 @@ int64_t generation_gap_ms(const struct global *g, const struct incident *last,
         return node_config(g)->reopen_window_ms;
     /* An episode that a forced resolve has covered did not keep a later incident open. */
     if (m->incident != NULL && m->incident != last && m->incident->forced)
-        return max_i64(0, member_joins_mono(g, m) - incident_idle_since_mono(last));
+        return max_i64(0, member_joins_mono(g, last, m) - incident_idle_since_mono(last));
     /* The time that the alert has spent in a backlog is not part of the gap. */
-    return max_i64(0, member_joins_mono(g, m) -
-                          max_i64(incident_idle_since_mono(last), m->firing.previous.to_mono_ms));
+    return max_i64(
+        0, member_gap_ms(m, last->ended_wall_ms,
+                         member_joins_mono(g, last, m) - max_i64(incident_idle_since_mono(last),
+                                                                 m->firing.previous.to_mono_ms)));
 }
 
 bool generation_continues(const struct global *g, const struct dedup *d, const struct member *m)
