@@ -440,7 +440,9 @@ static struct incident *forced_original(const struct global *g, const struct ded
     if (forced_alerts_match_exactly(previous, m))
         return previous;
     for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        if (same != m && is_first_report && (m->s.is_copy || stream_connected(same->stream)) &&
+        if (same != m && is_first_report &&
+            (m->s.is_copy || stream_connected(same->stream) ||
+             stream_same_edge(same->stream, m->stream)) &&
             same->holds_open && same->incident != NULL && same->incident->forced &&
             same->s.starts_wall_ms == m->s.starts_wall_ms)
             return same->incident;
