@@ -525,6 +525,8 @@ static const struct dedup *still_firing_as(const struct global *g, const struct 
         return NULL;
     /* A reload may have given the alerts another key. */
     d = dedup_find(g, any != NULL ? incident_key_of(g, any, a) : str_from(i->dedup_key));
+    if (d != NULL && d->last == NULL)
+        d = dedup_linked(g, d);
     if (d == NULL || d->last == NULL)
         return NULL;
     return (d->last != i ? !d->last->resolved
