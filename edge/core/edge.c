@@ -468,14 +468,15 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     first_alert_run(e, out);
     sweep(e, now, out);
     lingering_expire(e, now);
-    wake = edge_suppress_run(e, now, out);
+    /* After a start, this finds the copies of peers' alerts, before any new row replaces theirs. */
+    wake = alert_sharing_run(e, now, out);
+    wake = min_i64(wake, edge_suppress_run(e, now, out));
     wake = min_i64(wake, edge_peers_run(e, now, out));
     wake = min_i64(wake, edge_clocks_run(e, now, out));
     wake = min_i64(wake, edge_receivers_run(e, now, out));
     wake = min_i64(wake, edge_retest_run(e, now, out));
     wake = min_i64(wake, edge_monitors_run(e, now, out));
     wake = min_i64(wake, sender_alerts_run(e, now, out));
-    wake = min_i64(wake, alert_sharing_run(e, now, out));
     return min_i64(wake, edge_snitch_run(e, now, out));
 }
 
