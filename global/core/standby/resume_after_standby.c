@@ -118,7 +118,7 @@ static bool step_awaits_digest(const struct global *g, const struct incident *i)
     bool awaits = false;
 
     VEC_EACH (&i->marks, struct mark, m) {
-        if (m->done)
+        if (m->done && (!mark_is_requested(m) || i->at.to_assignee))
             return false;
         awaits |= mark_is_pending(m) && m->due_mono_ms <= node_now(g).mono_ms &&
                   m->reason.kind != REASON_REQUEST &&
