@@ -250,6 +250,18 @@ static uint64_t covered_cursor(const struct incident *i, const struct standby_re
     return cursor;
 }
 
+/* An edge reports an acknowledgement during a snooze as a snooze with the same end. R6: that
+ * acknowledgement outlasts the snooze if the user who snoozed is removed. */
+static bool is_own_snooze(const struct incident *i, const struct standby_ack *a)
+{
+    const struct ack *snooze = ack_current_snooze(i);
+
+    return a->snoozed &&
+           (snooze == NULL || llabs(standby_clamp_time(snooze->at_wall_ms) + snooze->snooze_ms -
+                                    standby_clamp_time(a->at_wall_ms) -
+                                    clamp_i64(a->timeout_ms, 0, SNOOZE_MAX_MS)) > MS_PER_S);
+}
+
 /* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
@@ -261,7 +273,8 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
     struct ack answer = ack_new(id, by, d->r.ack.at_wall_ms, str_from(d->r.ack.comment));
     const struct ack *a;
 
-    answer.snooze_ms = d->r.ack.snoozed ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
+    answer.snooze_ms =
+        is_own_snooze(i, &d->r.ack) ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
     answer.bounded = answer.lists_episodes = true;
     answer.gaps = i->ends.notified;
     answer.lap = i->at.lap;
