@@ -441,6 +441,8 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
         hint != NULL && hint->covered && row->first_seen_mono_ms <= hint->received_mono_ms;
     const struct ack *newest = NULL;
 
+    if (i->acks_end_mono_ms <= i->received_mono_ms) /* M1: they have ended with their firings. */
+        return NULL;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
         if (!a->revoked && (is_covered || covers(k, i, a, row)) &&
             (newest == NULL || ack_cmp(a, newest) > 0))

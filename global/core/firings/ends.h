@@ -25,3 +25,5 @@ bool message_has_ended(const struct incident *i, const struct message_fact *m);
 bool acks_need_renewal(const struct incident *i);
 /* Returns whether the acks end immediately, because all of them have lapsed. */
 bool acks_have_lapsed(const struct incident *i);
+/* Returns whether a gap has ended the acks, but no node with paging duty has recorded it yet. */
+bool acks_are_about_to_lapse(const struct global *g, const struct incident *i);

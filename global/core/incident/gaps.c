@@ -161,6 +161,12 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
     return is_disputed && gap.longest_ms < node_config(g)->reopen_window_ms ? none : gap;
 }
 
+bool gap_ends_firings(const struct global *g, const struct incident *i, int64_t gap_ms)
+{
+    return gap_ms >= reopen_resolved_delay_ms(i->flapping || sent_pages_have_reopened(&i->paged),
+                                              node_config(g)->reopen_window_ms);
+}
+
 /* ---- resolved incidents ---- */
 
 int64_t incident_idle_since_mono(const struct incident *i)

@@ -44,6 +44,8 @@ void gaps_open_first(struct incident *i, int64_t ended_mono_ms);
 
 /* Returns the open gaps before the alerts that are firing now. */
 struct incident_gap gaps_find(const struct global *g, const struct incident *i);
+/* Returns whether the resolved notification becomes due in a gap of this length. */
+bool gap_ends_firings(const struct global *g, const struct incident *i, int64_t gap_ms);
 /* Returns when the last alert of a resolved incident stopped firing. */
 int64_t incident_idle_since_mono(const struct incident *i);
 /* Returns until when the resolve of any alert is in doubt, which may be in the past. */

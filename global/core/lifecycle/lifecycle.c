@@ -109,12 +109,6 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
     return i;
 }
 
-static bool ends_firings(const struct global *g, const struct incident *i, int64_t gap_ms)
-{
-    return gap_ms >= reopen_resolved_delay_ms(i->flapping || sent_pages_have_reopened(&i->paged),
-                                              node_config(g)->reopen_window_ms);
-}
-
 /* Reopens the incident for `m`, which is NULL for an alarm. incident_review_gaps records the gap
  * once the alert has joined, unless the episodes cannot show that it has ended the firings. */
 static void fire_again(struct global *g, struct incident *i, const struct member *m,
@@ -130,7 +124,7 @@ static void fire_again(struct global *g, struct incident *i, const struct member
                                                              : node_now(g).mono_ms};
 
     if (notified || m == NULL)
-        ends_record(g, i, &gap, notified || ends_firings(g, i, gap_ms));
+        ends_record(g, i, &gap, notified || gap_ends_firings(g, i, gap_ms));
     continues |= !notified && m != NULL && m->firing.previous.to_mono_ms == gap.to_mono_ms &&
                  m->s.gap_in_doubt;
     if (notified || continues)
@@ -354,7 +348,7 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
     } else if (may_record_gap(g, i, m)) {
         gaps_close(i, gap->to_mono_ms);
         if (!ends_include(i, m))
-            ends_record(g, i, gap, !gap->is_partial && ends_firings(g, i, gap->longest_ms));
+            ends_record(g, i, gap, !gap->is_partial && gap_ends_firings(g, i, gap->longest_ms));
         if (i->reopened_mono_ms < gap->to_mono_ms)
             i->reopened_mono_ms = node_now(g).mono_ms;
     }
@@ -396,7 +390,7 @@ static bool continues_forced_firing(const struct global *g, const struct member 
     gaps_note_member(g, i, m);
     gap = gaps_find(g, i);
     return gap.longest_ms == 0 ||
-           !ends_firings(g, i, member_gap_ms(m, m->previous_ends_wall_ms, gap.longest_ms)) ||
+           !gap_ends_firings(g, i, member_gap_ms(m, m->previous_ends_wall_ms, gap.longest_ms)) ||
            incident_doubt_until_mono(g, i) > gap.to_mono_ms;
 }
 
@@ -413,7 +407,7 @@ static struct incident *forced_at_peer(const struct global *g, const struct memb
             member_gap_ms(m, p->s.ends_wall_ms, began_ms - p->firing.episode.to_mono_ms);
 
         if (was_forced(g, p) && !p->s.firing && member_continues_peer(g, m, p) &&
-            (!ends_firings(g, i, gap_ms) || member_doubt_until_mono(g, p) > began_ms))
+            (!gap_ends_firings(g, i, gap_ms) || member_doubt_until_mono(g, p) > began_ms))
             return i;
     }
     return NULL;
@@ -543,7 +537,7 @@ static void note_missed_firing(struct global *g, struct member *m, struct out *o
         ends_record(
             g, i,
             &(struct incident_gap){.ended_by = m, .to_mono_ms = m->firing.episode.from_mono_ms},
-            ends_firings(g, i, pause_ms));
+            gap_ends_firings(g, i, pause_ms));
     gaps_add_episode(i, m->firing.episode);
     if (ends_include(i, m))
         gaps_close(i, m->firing.episode.to_mono_ms);
