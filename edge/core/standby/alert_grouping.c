@@ -64,11 +64,8 @@ static bool review_coverage(const struct review *v, struct standby_incident *i,
         f->returned = has_returned && (f->returned || !f->covered);
         f->covered = true;
     }
-    if (is_global) {
+    if (is_global)
         i->seen.steady_mono_ms = min_i64(i->seen.steady_mono_ms, c->global.returned_mono_ms);
-        i->seen.expires_mono_ms = min_i64(i->seen.expires_mono_ms, c->global.expires_mono_ms);
-        i->seen.ack_is_global |= ack_list_find(c->global.acks, str_from(i->r.ack.id)) != NULL;
-    }
     standby_ack_review_firing(v->e, i, f, c->alert, v->now);
     if (f->covered && f->returned)
         (void)standby_alert_set_add(&i->refired, standby_firing_id(f->fp, f->last_starts_wall_ms),
@@ -133,17 +130,34 @@ static void apply_sender_ack(const struct review *v, struct standby_incident *i,
     if (c->global.ack != NULL && !str_starts(str_from(c->global.ack->id), STR(SENDER_ACK_PREFIX)))
         return;
     c->global.ack = NULL;
-    if (acked_ms > 0
-            ? standby_global_ack_is_revoked(v->s->global_state, c->id, sender_ack_id(acked_ms, a))
-            : ends_ms == 0)
+    if (acked_ms > 0 ? standby_global_ack_is_revoked(v->s, c->id, sender_ack_id(acked_ms, a),
+                                                     STANDBY_LONG_AGO)
+                     : ends_ms == 0)
         return;
     ends_ms = (acked_ms > 0 ? acked_ms + timeout_ms : ends_ms) - v->now.wall_ms + v->now.mono_ms;
     if (acked_ms > 0 && hold(v, c, timeout_ms > 0 ? ends_ms : TIME_NEVER))
-        i->seen.acked_by_sender = true;
+        i->seen.has_separate_answer = true;
     else if (ends_ms > v->now.mono_ms)
         v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, ends_ms);
     else if (ends_ms > last_contact_mono(v) && !c->suppressed)
         i->seen.unacked_mono_ms = max_i64(i->seen.unacked_mono_ms, ends_ms);
+}
+
+/* R6: each global incident's answers end separately. If several incidents share a standby ID, an
+ * answer therefore only holds its own alerts, and does not become a fact of the standby incident.
+ */
+static void apply_separate_answer(const struct review *v, struct standby_incident *i,
+                                  struct candidate *c)
+{
+    int64_t ends_ms = c->global.expires_mono_ms;
+
+    if (c->global.returned_mono_ms != TIME_NEVER && ack_list_snooze(c->global.acks) == NULL)
+        ends_ms = min_i64(ends_ms, c->global.returned_mono_ms + v->s->reopen_ms);
+    if (hold(v, c, ends_ms)) {
+        i->seen.has_separate_answer = true;
+        c->global.incident = STR_EMPTY;
+    }
+    c->global.ack = NULL;
 }
 
 static void add_alert(const struct review *v, struct standby_incident *i, struct candidate *c)
@@ -155,6 +169,8 @@ static void add_alert(const struct review *v, struct standby_incident *i, struct
         alert_sharing_add(v->e, c->alert);
     if (v->s->on && alert_label(c->alert, STR("dedup_key")).n > 0)
         apply_sender_ack(v, i, c);
+    if (v->s->on && c->global.ack != NULL && standby_global_summary(v->e, c->id).is_shared)
+        apply_separate_answer(v, i, c);
     if (v->s->on)
         (void)hold(v, c,
                    c->global.due_mono_ms == TIME_NEVER ? TIME_NEVER : c->global.held_until_mono_ms);

@@ -289,25 +289,16 @@ int64_t standby_answers_first_expiry(const struct edge *e, const struct standby_
 {
     if (!edge_standby(e)->on || !standby_global_summary(e, i->r.id).is_shared)
         return TIME_NEVER;
-    if (i->seen.ack_is_global)
-        return i->seen.expires_mono_ms;
     return i->r.ack.timeout_ms > 0 ? i->ack_mono_ms + i->r.ack.timeout_ms : TIME_NEVER;
 }
 
-bool standby_answers_end_foreign_snooze(const struct edge *e, struct standby_incident *i,
-                                        struct now now)
+void standby_answers_separate(struct standby_incident *i)
 {
-    const struct ack *snooze = ack_list_snooze(&i->facts.acks);
-
-    if (snooze == NULL || !i->seen.ack_is_global || i->seen.expires_mono_ms <= now.mono_ms ||
-        !standby_global_summary(e, i->r.id).is_shared || strcmp(snooze->id, i->r.ack.id) == 0)
-        return false;
-    facts_end_answer(&i->facts, snooze);
-    STANDBY_EACH_FIRING (i, f) {
-        if (!f->seen)
-            standby_firing_lapse(i, f);
+    VEC_EACH (&i->facts.acks, const struct ack, a) {
+        if (strcmp(a->id, i->r.ack.id) != 0)
+            facts_end_answer(&i->facts, a);
     }
-    return true;
+    facts_forget_ended_answers(&i->facts);
 }
 
 void standby_answers_uncover(struct standby_incident *i)
@@ -332,10 +323,10 @@ void standby_answers_import_ends(const struct edge *e, struct standby_incident *
     const struct standby *s = edge_standby(e);
 
     VEC_EACH (&i->facts.acks, const struct ack, a) {
-        if (standby_global_ack_is_revoked(s->global_state, i->r.id, str_from(a->id)))
+        if (standby_global_ack_is_revoked(s, i->r.id, str_from(a->id), a->at_mono_ms))
             facts_end_answer(&i->facts, a);
     }
-    if (!standby_global_ack_is_revoked(s->global_state, i->r.id, str_from(i->r.ack.id)))
+    if (!standby_global_ack_is_revoked(s, i->r.id, str_from(i->r.ack.id), i->ack_mono_ms))
         return;
     /* After a reconnect, the journal keeps the answer, which may apply to another team (R4). */
     if (s->on)

@@ -49,10 +49,8 @@ int64_t standby_answers_timeout_ms(const struct edge *e, const struct standby_in
 /* If several global incidents share the standby incident, its answers end as soon as those of one
  * incident do (M8). Returns that time, or TIME_NEVER. */
 int64_t standby_answers_first_expiry(const struct edge *e, const struct standby_incident *i);
-/* Ends only the expired snooze if it belongs to a global incident without firing alerts, so that
- * the answers of the other incidents with this standby ID continue. Returns whether it did. */
-bool standby_answers_end_foreign_snooze(const struct edge *e, struct standby_incident *i,
-                                        struct now now);
+/* Keeps only the record's answer, because the others may belong to different global incidents. */
+void standby_answers_separate(struct standby_incident *i);
 /* Records that the answers cover no firing anymore. */
 void standby_answers_uncover(struct standby_incident *i);
 /* Returns whether the record shows its acknowledgement as timed out. */

@@ -62,7 +62,7 @@ struct snapshot_forced { /* An alert that a user has force-resolved. */
     UT_hash_handle hh;
 };
 
-struct snapshot_gap { /* An acknowledged alert of a resolved incident. */
+struct snapshot_gap { /* An acknowledged alert, which may be in a gap. */
     uint64_t alert;   /* See firing_alert_id. */
     const struct snapshot_incident *incident;
     UT_hash_handle hh;
@@ -227,6 +227,32 @@ static bool is_incident_key(struct str key)
     return !str_contains(key, STR("/")) && !str_eq_c(key, "node");
 }
 
+static void add_gap(struct standby_global_state *k, const struct snapshot_incident *i,
+                    uint64_t alert)
+{
+    struct snapshot_gap *gap;
+
+    HASH_FIND(hh, k->gaps, &alert, sizeof(alert), gap);
+    if (gap == NULL) {
+        gap = ARENA_NEW(k->a, struct snapshot_gap);
+        *gap = (struct snapshot_gap){.alert = alert, .incident = i};
+        HASH_ADD(hh, k->gaps, alert, sizeof(alert), gap);
+    }
+    if (i->received_mono_ms > gap->incident->received_mono_ms)
+        gap->incident = i;
+}
+
+static void add_gaps(struct standby_global_state *k, const struct snapshot_incident *i,
+                     const struct shared_incident *mirror)
+{
+    VEC_EACH (&mirror->acks, const struct ack, a) {
+        VEC_EACH (&a->firings.listed, const struct listed_episode, episode)
+            add_gap(k, i, episode->alert);
+        VEC_EACH (&a->alerts, const uint64_t, alert)
+            add_gap(k, i, *alert);
+    }
+}
+
 static void add_mirror(struct standby_global_state *k, struct str incident,
                        const struct shared_incident *mirror, const struct json_view *o,
                        int64_t received_mono_ms)
@@ -258,6 +284,7 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
     add_timing(k, i, mirror, o, received_mono_ms);
     (void)shared_incident_merge(&i->shared, mirror);
     message_facts_read(o, &i->messages);
+    add_gaps(k, i, mirror);
     if (mirror->forced)
         add_forced(k, forced, min_i64(standby_global_mono(k, resolved_ms), received_mono_ms));
     JSON_VIEW_EACH (keys, it) {
@@ -268,21 +295,6 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
         add_alert(k, it, entry);
     JSON_VIEW_EACH (alerts, it)
         add_alert(k, it, entry);
-}
-
-static void add_gap(struct standby_global_state *k, const struct snapshot_incident *i,
-                    uint64_t alert)
-{
-    struct snapshot_gap *gap;
-
-    HASH_FIND(hh, k->gaps, &alert, sizeof(alert), gap);
-    if (gap == NULL) {
-        gap = ARENA_NEW(k->a, struct snapshot_gap);
-        *gap = (struct snapshot_gap){.alert = alert, .incident = i};
-        HASH_ADD(hh, k->gaps, alert, sizeof(alert), gap);
-    }
-    if (i->received_mono_ms > gap->incident->received_mono_ms)
-        gap->incident = i;
 }
 
 /* An answer can outlast a gap, so it is kept under a key that no open incident has. */
@@ -299,12 +311,7 @@ static void add_resolved(struct standby_global_state *k, struct str incident,
     i->received_mono_ms = max_i64(i->received_mono_ms, received_mono_ms);
     add_timing(k, i, mirror, o, received_mono_ms);
     (void)shared_incident_merge(&i->shared, mirror);
-    VEC_EACH (&mirror->acks, const struct ack, a) {
-        VEC_EACH (&a->firings.listed, const struct listed_episode, episode)
-            add_gap(k, i, episode->alert);
-        VEC_EACH (&a->alerts, const uint64_t, alert)
-            add_gap(k, i, *alert);
-    }
+    add_gaps(k, i, mirror);
 }
 
 static void on_mirror(struct str incident, struct str body, int64_t received_mono_ms, void *arg)
@@ -383,8 +390,11 @@ static bool is_known_from_peer(const struct standby_global_state *k, const struc
 {
     const struct snapshot_alert *a = find_firing(k, alert);
 
-    /* A sender may use the same start time again, so the firing must have arrived promptly. */
-    if (a == NULL || !a->at_peer || row->chain.first_episode != row->episode ||
+    /* A sender may use the same start time again, so the firing must have arrived promptly, and
+     * with no resolve since the hint. */
+    if (a == NULL || !a->at_peer ||
+        (row->chain.first_episode != row->episode &&
+         row->first_seen_mono_ms - row->chain.gap_ms > a->received_mono_ms) ||
         row->first_seen_mono_ms > contact_mono_ms + STANDBY_ALERT_RESEND_MS)
         return false;
     row->first_seen_mono_ms = min_i64(row->first_seen_mono_ms, a->received_mono_ms);
@@ -511,13 +521,17 @@ struct standby_global_summary standby_global_summary(const struct edge *e, const
     return ret;
 }
 
-bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
-                                   struct str ack)
+bool standby_global_ack_is_revoked(const struct standby *s, const char *id, struct str ack,
+                                   int64_t given_mono_ms)
 {
-    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
+    /* R4: an answer that a team ignores has no coverage, and still stops this standby period. */
+    bool is_current = s->on && given_mono_ms >= s->begun_mono_ms;
+
+    for (const struct snapshot_key *key = keys_of(s->global_state, id); key != NULL;
+         key = key->next) {
         const struct ack *a = ack_list_find(&key->incident->shared.acks, ack);
 
-        if (a != NULL && a->revoked)
+        if (a != NULL && a->revoked && (a->bounded || !is_current))
             return true;
     }
     return false;
@@ -620,7 +634,7 @@ static void find_run(const struct standby_global_state *k, const char *id,
 }
 
 /* Looks for an answer to an earlier episode of the firing (M1), in the incident that lists the
- * alert as covered or that was in a gap when the global tier last reported it. */
+ * alert as covered, or in which it was in a gap at the last report of the global tier. */
 static void find_earlier_answer(const struct edge *e, const struct spool_row *row,
                                 struct standby_verdict *v)
 {
@@ -628,21 +642,25 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
     const struct snapshot_alert *hint = find_alert(k, row->fp);
     uint64_t alert = firing_alert_id(k->site, row->fp), first;
     const struct snapshot_incident *i = hint != NULL && hint->covered ? hint->incident : NULL;
+    bool is_listed = i != NULL;
     const struct snapshot_gap *gap;
 
     HASH_FIND(hh, k->gaps, &alert, sizeof(alert), gap);
     if (i == NULL && gap != NULL) {
         HASH_FIND(hh, k->incidents, gap->incident->id.p, gap->incident->id.n, i);
-        i = i == NULL ? gap->incident : NULL;
+        i = i == NULL ? gap->incident : i;
     }
-    if (i == NULL || i->shared.forced)
+    if (i == NULL || i->shared.forced || i->acks_end_mono_ms <= i->received_mono_ms)
         return;
     first = ack_list_snooze(&i->shared.acks) != NULL || i->shared.ends.notified > 0
                 ? row->chain.first_episode
                 : row->chain.unbroken_episode;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
-        if (a->revoked || !(i->resolved ? has_episode_since(k, &a->firings, row, first)
-                                        : uplink_row_is_delivered(edge_uplink(e), first)))
+        if (a->revoked ||
+            (a->snooze_ms == 0 && a->lists_episodes && !is_listed &&
+             a->gaps < i->shared.ends.notified) ||
+            !(!is_listed ? has_episode_since(k, &a->firings, row, first)
+                         : uplink_row_is_delivered(edge_uplink(e), first)))
             continue;
         set_answer(e, i, a, v);
         if (!has_episode_since(k, &a->firings, row, row->chain.steady_episode))

@@ -14,6 +14,7 @@ struct ack_list;
 struct alert;
 struct edge;
 struct spool_row;
+struct standby;
 struct standby_global_state;
 
 /* What the global tier has decided about one firing. */
@@ -58,5 +59,5 @@ struct standby_global_summary {
 
 struct standby_global_summary standby_global_summary(const struct edge *e, const char *id);
 /* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
-bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
-                                   struct str ack);
+bool standby_global_ack_is_revoked(const struct standby *s, const char *id, struct str ack,
+                                   int64_t given_mono_ms);

@@ -174,8 +174,6 @@ static bool end_answers(struct edge *e, struct standby_incident *i, struct now n
         edge_standby(e)->acks_end_mono_ms = min_i64(edge_standby(e)->acks_end_mono_ms, ends_ms);
         return false;
     }
-    if (d.answers_outlived_ms > now.mono_ms && standby_answers_end_foreign_snooze(e, i, now))
-        return true;
     facts = decide_facts(standby_input(&of, e, i, then), RULES_AT_WAKE_UP);
     record(i, &facts, now);
     standby_answers_uncover(i);

@@ -278,8 +278,8 @@ struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bo
         return NULL;
     /* Ignore an acknowledgement that the global tier has revoked. A peer that is not on standby yet
      * may still send it from the previous network partition. */
-    if (!is_trusted ||
-        (s->on && standby_global_ack_is_revoked(s->global_state, r.id, str_from(r.ack.id)))) {
+    if (!is_trusted || (s->on && standby_global_ack_is_revoked(s, r.id, str_from(r.ack.id),
+                                                               mono_of(r.ack.at_wall_ms, now)))) {
         r.ack = (struct standby_ack){0};
         r.covered_wall_ms = 0;
     }

@@ -9,6 +9,7 @@
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/alert_grouping.h"
+#include "edge/core/standby/answers.h"
 #include "edge/core/standby/firings.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
@@ -199,6 +200,8 @@ static void resume(const struct edge *e, struct standby_incident *i, struct now 
 {
     int64_t stepped_ms = standby_global_summary(e, i->r.id).step_mono_ms;
 
+    if (standby_global_summary(e, i->r.id).is_shared)
+        standby_answers_separate(i);
     if (i->r.steps > 0 && stepped_ms > i->step_mono_ms)
         standby_begin_generation(i, stepped_ms, now);
     facts_forget_ended_answers(&i->facts);

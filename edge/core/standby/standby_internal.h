@@ -63,14 +63,12 @@ struct standby_observation {
     bool coverage_grew;      /* The peers have not been sent all covered firings. */
     bool has_global_incident;
     bool due_before_lapse; /* A page was due while a global node may still have had paging duty. */
-    bool acked_by_sender;
-    int64_t unacked_mono_ms; /* When a sender's acknowledgement ended, or STANDBY_LONG_AGO. */
-    int64_t forced_wall_ms;  /* When a user resolved one of the firings by force, or 0. */
+    bool has_separate_answer; /* An answer that is not among the facts holds an alert. */
+    int64_t unacked_mono_ms;  /* When a sender's acknowledgement ended, or STANDBY_LONG_AGO. */
+    int64_t forced_wall_ms;   /* When a user resolved one of the firings by force, or 0. */
     int64_t oldest_mono_ms, oldest_pageable_mono_ms; /* When the oldest of these firings began. */
-    int64_t steady_mono_ms;  /* Since when an alert has been firing without a gap. */
-    int64_t expires_mono_ms; /* When the first of the global incidents' answers times out. */
-    bool ack_is_global;      /* The record's acknowledgement is one of these answers. */
-    int64_t due_mono_ms;     /* When the global tier would page next for a pageable alert. */
+    int64_t steady_mono_ms; /* Since when an alert has been firing without a gap. */
+    int64_t due_mono_ms;    /* When the global tier would page next for a pageable alert. */
 };
 
 #define STANDBY_NOTHING_SEEN \
@@ -78,7 +76,6 @@ struct standby_observation {
                                   .oldest_mono_ms = TIME_NEVER, \
                                   .oldest_pageable_mono_ms = TIME_NEVER, \
                                   .steady_mono_ms = TIME_NEVER, \
-                                  .expires_mono_ms = TIME_NEVER, \
                                   .due_mono_ms = TIME_NEVER})
 
 struct standby_incident {

@@ -122,8 +122,8 @@ const char *standby_incident_state(const struct standby_incident *i)
     if (i->resolved_mono_ms != 0)
         return "resolved";
     /* An acknowledgement does not cover alerts that fired after it. */
-    return (has_ack(i) || i->seen.acked_by_sender) && i->seen.pageable == 0 ? "acknowledged"
-                                                                            : "triggered";
+    return (has_ack(i) || i->seen.has_separate_answer) && i->seen.pageable == 0 ? "acknowledged"
+                                                                                : "triggered";
 }
 
 static bool awaits_answer_in_gap(const struct standby_incident *i, struct now now)
