@@ -149,16 +149,8 @@ bool acks_have_lapsed(const struct incident *i)
     return acks_need_renewal(i) && answers_precede_end(&i->shared);
 }
 
-bool acks_are_about_to_lapse(const struct global *g, const struct incident *i)
+bool acks_are_about_to_lapse(const struct incident *i)
 {
-    struct incident_gap gap;
-
-    if (!incident_has_ack(i) || ack_list_snooze(&i->acks) != NULL ||
-        (i->rule != NULL && i->rule->ack_covers_all))
-        return false;
-    gap = gaps_find(g, i);
-    if (gap.ended_by == NULL || gap.is_partial || !gap_ends_firings(g, i, gap.longest_ms))
-        return false;
-    return !incident_has_paged_or_acked(i, gap.ended_by) &&
-           incident_doubt_until_mono(g, i) <= gap.to_mono_ms;
+    return i->activity.has_unrecorded_end && incident_has_ack(i) &&
+           ack_list_snooze(&i->acks) == NULL && (i->rule == NULL || !i->rule->ack_covers_all);
 }

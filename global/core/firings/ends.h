@@ -26,4 +26,4 @@ bool acks_need_renewal(const struct incident *i);
 /* Returns whether the acks end immediately, because all of them have lapsed. */
 bool acks_have_lapsed(const struct incident *i);
 /* Returns whether a gap has ended the acks, but no node with paging duty has recorded it yet. */
-bool acks_are_about_to_lapse(const struct global *g, const struct incident *i);
+bool acks_are_about_to_lapse(const struct incident *i);

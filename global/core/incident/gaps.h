@@ -14,7 +14,8 @@ struct incident;
 struct incident_activity {
     struct time_span *v; /* Sorted and disjoint. */
     size_t n, cap;
-    bool has_doubts; /* The resolve of a member has been in doubt. */
+    bool has_unrecorded_end; /* An open gap ends the firings, and is left to the paging node. */
+    bool has_doubts;         /* The resolve of a member has been in doubt. */
     /* This node has opened the incident for an alert, and another node may know an earlier part. */
     bool may_lack_beginning;
     /* When the opening alert's previous episode ended, and when a mirror shows that the incident

@@ -351,6 +351,10 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
             ends_record(g, i, gap, !gap->is_partial && gap_ends_firings(g, i, gap->longest_ms));
         if (i->reopened_mono_ms < gap->to_mono_ms)
             i->reopened_mono_ms = node_now(g).mono_ms;
+    } else {
+        i->activity.has_unrecorded_end = !gap->is_partial &&
+                                         gap_ends_firings(g, i, gap->longest_ms) &&
+                                         !incident_has_paged_or_acked(i, m);
     }
 }
 
@@ -362,6 +366,7 @@ void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
         ends_find_earlier(i);
         gap = gaps_find(g, i);
     }
+    i->activity.has_unrecorded_end = false;
     if (gap.longest_ms > 0)
         judge_gap(g, i, &gap, out);
     if (ends_apply_to_acks(i))

@@ -105,7 +105,7 @@ static void write_firings(const struct global *g, const struct incident *i, cons
     if (listed > 0)
         json_close_array(w);
     json_put_bool(w, "complete", m == NULL);
-    if (acks_are_about_to_lapse(g, i))
+    if (acks_are_about_to_lapse(i))
         json_put_i64(w, "acks_left_ms", 0);
     else if (acks_need_renewal(i))
         json_put_i64(w, "acks_left_ms",
