@@ -53,7 +53,7 @@ void continue_on_standby(struct watch *w)
     w->step.due = (int)max_i64(w->step.due, min_i64(contact, w->next_standby_step));
 }
 
-/* M3: A link answers its own message. A key press answers the user's latest page. */
+/* M3: A link or a digest answers its own message. Any other call answers the latest page. */
 static const struct message *answered_message(const struct watch *w, const struct event *e)
 {
     const struct message *m = w->record->messages.v + e->message, *latest = m;
@@ -65,7 +65,7 @@ static const struct message *answered_message(const struct watch *w, const struc
             (o->is_page || o->incidents == 0))
             latest = o;
     }
-    return e->by_call ? latest : m;
+    return e->by_call && !m->is_digest ? latest : m;
 }
 
 /* R5: Returns the alerts that an answer covers in this incident. */
@@ -275,10 +275,11 @@ static void request(struct watch *w, const struct event *e)
 {
     const struct event *last =
         w->request == NULL && w->declared.verb == CREATE ? w->posts[0] : w->request;
+    int retry = e->verb == RESPONDER ? 3 * RETRY_S : RETRY_S;
     bool is_retry = last != NULL && (last->verb == CREATE ? REASSIGN : last->verb) == e->verb &&
                     last->by == e->by && last->user == e->user && last->team == e->team &&
                     (w->ack == NULL || w->changing_ack < last) &&
-                    e->t - last->t <= (e->verb == RESPONDER ? 3 * RETRY_S : RETRY_S);
+                    (e->t - last->t < retry || (e->t - last->t == retry && other_reading(w)));
 
     if (e->response == CONFLICT && w->suppressed == YES && (e->verb != ESCALATE || w->next != 0))
         judge(w, TRUTHFUL, "request_rejected", e->by,

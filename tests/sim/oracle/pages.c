@@ -11,12 +11,21 @@ enum {
     SEND_TIMEOUT_S = 10,
 };
 
+static void take_step(struct watch *w, const struct message *m, enum level level, bool is_repeat);
+static unsigned levels_of(const struct watch *w, const struct message *m);
+
 /* M8: Separated nodes continue their own runs, and either may remain after the reconnect. The next
  * page may therefore be for any level, and is due one delay after this page. */
 static void follow_separate_run(struct watch *w, const struct message *m)
 {
+    /* The sender may not know of an override. */
+    bool is_primary = w->team != TEAM_ROOT && HAS(3U << FIRST_MEMBER(w->team), m->to);
+    unsigned levels = w->next & (levels_of(w, m) | (is_primary ? ONE(PRIMARY) : 0));
+
     if (w->ack != NULL)
         return;
+    if (m->method != BY_CALL && w->step.check != NULL && levels != 0 && other_reading(w))
+        take_step(w, m, __builtin_ctz(levels), false);
     w->next |= ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT);
     w->paged |= ONE(m->to);
     w->not_before = w->begins = 0;
