@@ -14,6 +14,9 @@
 static bool resolves(const struct global *g, const struct stream *from,
                      const struct member_state *row, const struct member *m)
 {
+    /* M1: the member's own edge has reported this resolve before the current episode. */
+    if (row->ends_wall_ms == m->previous_ends_wall_ms)
+        return false;
     return !row->firing && str_eq_c(row->reason, "explicit") &&
            (is_same_firing(row->starts_wall_ms, m->s.starts_wall_ms) ||
             member_start_wall_ms(m) != m->s.starts_wall_ms ||
