@@ -1,11 +1,14 @@
 #include "global/core/lifecycle/force_resolve.h"
 
+#include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
 void incident_force_resolve(struct global *g, struct incident *i, struct str user,
@@ -37,6 +40,26 @@ static bool was_known(const struct member *m, const struct stream_cursors *known
     return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode);
 }
 
+/* I4: an answer that was given across a partition follows its firing into the next incident. */
+static void carry_answers(struct global *g, const struct incident *from, const struct member *m)
+{
+    struct incident *to = m->incident;
+
+    VEC_EACH (&from->acks, const struct ack, a) {
+        struct ack copy = *a;
+
+        if (a->revoked || a->lapsed || ack_find(to, str_from(a->id)) != NULL ||
+            !member_episode_is_in_set(m, &a->firings))
+            continue;
+        copy.gaps = to->ends.gaps;
+        copy.lap = to->at.lap;
+        (void)facts_add_answer(&to->facts, &copy, node_now(g));
+        acks_note_users(g, to);
+        ack_coverage_review(g, to);
+        incident_changed(g, to);
+    }
+}
+
 void incident_move_unforced_alerts(struct global *g, struct incident *i,
                                    const struct stream_cursors *known, int64_t since_wall_ms,
                                    struct out *out)
@@ -51,6 +74,7 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
                                              : m->s.first_seen_wall_ms <= since_wall_ms))
             continue;
         lifecycle_join(g, m, out);
+        carry_answers(g, i, m);
         member_put(g, m, out);
     }
 }
