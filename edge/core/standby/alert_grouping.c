@@ -136,7 +136,7 @@ static void apply_sender_ack(const struct review *v, struct standby_incident *i,
         return;
     ends_ms = (acked_ms > 0 ? acked_ms + timeout_ms : ends_ms) - v->now.wall_ms + v->now.mono_ms;
     if (acked_ms > 0 && hold(v, c, timeout_ms > 0 ? ends_ms : TIME_NEVER))
-        i->seen.has_separate_answer = true;
+        i->seen.acked_by_sender = true;
     else if (ends_ms > v->now.mono_ms)
         v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, ends_ms);
     else if (ends_ms > last_contact_mono(v) && !c->suppressed)
@@ -146,18 +146,23 @@ static void apply_sender_ack(const struct review *v, struct standby_incident *i,
 /* R6: each global incident's answers end separately. If several incidents share a standby ID, an
  * answer therefore only holds its own alerts, and does not become a fact of the standby incident.
  */
-static void apply_separate_answer(const struct review *v, struct standby_incident *i,
+static bool apply_separate_answer(const struct review *v, struct standby_incident *i,
                                   struct candidate *c)
 {
-    int64_t ends_ms = c->global.expires_mono_ms;
+    struct standby_separate_answer a = {.exists = true,
+                                        .is_snooze = ack_list_snooze(c->global.acks) != NULL,
+                                        .ends_mono_ms = c->global.expires_mono_ms};
 
-    if (c->global.returned_mono_ms != TIME_NEVER && ack_list_snooze(c->global.acks) == NULL)
-        ends_ms = min_i64(ends_ms, c->global.returned_mono_ms + v->s->reopen_ms);
-    if (hold(v, c, ends_ms)) {
-        i->seen.has_separate_answer = true;
-        c->global.incident = STR_EMPTY;
-    }
+    str_copy(a.by, sizeof(a.by), str_from(c->global.ack->user));
+    if (c->global.returned_mono_ms != TIME_NEVER && !a.is_snooze)
+        a.ends_mono_ms = min_i64(a.ends_mono_ms, c->global.returned_mono_ms + v->s->reopen_ms);
     c->global.ack = NULL;
+    if (!hold(v, c, a.ends_mono_ms))
+        return false;
+    c->global.incident = STR_EMPTY;
+    if (!i->seen.separate.exists || a.ends_mono_ms < i->seen.separate.ends_mono_ms)
+        i->seen.separate = a;
+    return true;
 }
 
 static void add_alert(const struct review *v, struct standby_incident *i, struct candidate *c)
@@ -169,8 +174,9 @@ static void add_alert(const struct review *v, struct standby_incident *i, struct
         alert_sharing_add(v->e, c->alert);
     if (v->s->on && alert_label(c->alert, STR("dedup_key")).n > 0)
         apply_sender_ack(v, i, c);
-    if (v->s->on && c->global.ack != NULL && standby_global_summary(v->e, c->id).is_shared)
-        apply_separate_answer(v, i, c);
+    f->covered_separately = v->s->on && c->global.ack != NULL &&
+                            standby_global_summary(v->e, c->id).is_shared &&
+                            apply_separate_answer(v, i, c);
     if (v->s->on)
         (void)hold(v, c,
                    c->global.due_mono_ms == TIME_NEVER ? TIME_NEVER : c->global.held_until_mono_ms);

@@ -29,9 +29,10 @@ struct standby_firing {
     bool ended;
     bool deferred; /* The incident's deferral has listed this firing or an earlier one. */
 
-    bool covered;  /* An answer that is in effect covers the firing. */
-    bool returned; /* Since the answer, the alert has had a gap that was not in doubt. */
-    bool lapsed;   /* The answer has stopped covering the alert, and never covers it again. */
+    bool covered;            /* An answer that is in effect covers the firing. */
+    bool covered_separately; /* At the last review, only its own global incident had the answer. */
+    bool returned;           /* Since the answer, the alert has had a gap that was not in doubt. */
+    bool lapsed; /* The answer has stopped covering the alert, and never covers it again. */
     UT_hash_handle hh;
 };
 

@@ -63,9 +63,15 @@ struct standby_observation {
     bool coverage_grew;      /* The peers have not been sent all covered firings. */
     bool has_global_incident;
     bool due_before_lapse; /* A page was due while a global node may still have had paging duty. */
-    bool has_separate_answer; /* An answer that is not among the facts holds an alert. */
-    int64_t unacked_mono_ms;  /* When a sender's acknowledgement ended, or STANDBY_LONG_AGO. */
-    int64_t forced_wall_ms;   /* When a user resolved one of the firings by force, or 0. */
+    bool acked_by_sender;
+    /* Of the global incidents' answers that are not among the facts, the one that ends first. */
+    struct standby_separate_answer {
+        bool exists, is_snooze;
+        char by[sizeof(((struct standby_ack *)0)->by)];
+        int64_t ends_mono_ms;
+    } separate;
+    int64_t unacked_mono_ms; /* When a sender's acknowledgement ended, or STANDBY_LONG_AGO. */
+    int64_t forced_wall_ms;  /* When a user resolved one of the firings by force, or 0. */
     int64_t oldest_mono_ms, oldest_pageable_mono_ms; /* When the oldest of these firings began. */
     int64_t steady_mono_ms; /* Since when an alert has been firing without a gap. */
     int64_t due_mono_ms;    /* When the global tier would page next for a pageable alert. */

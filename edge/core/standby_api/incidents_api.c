@@ -114,7 +114,26 @@ static void reply_not_found(const struct edge *e, const struct standby *s,
 
 static bool has_ack(const struct standby_incident *i)
 {
-    return answers_exist(&i->facts.shared);
+    return answers_exist(&i->facts.shared) || i->seen.separate.exists;
+}
+
+static bool has_covered(const struct standby_incident *i)
+{
+    return i->seen.has_covered || i->seen.separate.exists;
+}
+
+static void write_answer(const struct standby_incident *i, struct now now, struct json_writer *w)
+{
+    const struct ack *snooze = ack_list_snooze(&i->facts.acks);
+    int64_t ends_ms =
+        snooze != NULL ? snooze->at_mono_ms + snooze->snooze_ms : i->seen.separate.ends_mono_ms;
+
+    if (has_ack(i))
+        json_put_str(w, "acked_by",
+                     str_from(answers_exist(&i->facts.shared) ? ack_list_last(&i->facts.acks)->user
+                                                              : i->seen.separate.by));
+    if ((snooze != NULL || i->seen.separate.is_snooze) && i->seen.pageable == 0)
+        json_put_time(w, "snoozed_until", now.wall_ms + (ends_ms - now.mono_ms));
 }
 
 const char *standby_incident_state(const struct standby_incident *i)
@@ -122,8 +141,8 @@ const char *standby_incident_state(const struct standby_incident *i)
     if (i->resolved_mono_ms != 0)
         return "resolved";
     /* An acknowledgement does not cover alerts that fired after it. */
-    return (has_ack(i) || i->seen.has_separate_answer) && i->seen.pageable == 0 ? "acknowledged"
-                                                                                : "triggered";
+    return (has_ack(i) || i->seen.acked_by_sender) && i->seen.pageable == 0 ? "acknowledged"
+                                                                            : "triggered";
 }
 
 static bool awaits_answer_in_gap(const struct standby_incident *i, struct now now)
@@ -170,7 +189,7 @@ static void write_suppressed(struct edge *e, const struct standby_incident *i, s
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str cause;
 
-    if (first == NULL || i->seen.pageable > 0 || i->seen.has_covered)
+    if (first == NULL || i->seen.pageable > 0 || has_covered(i))
         return;
     cause = edge_suppress_cause(e, first, STR_EMPTY, now, a);
     if (cause.n > 0)
@@ -183,7 +202,6 @@ static void write_suppressed(struct edge *e, const struct standby_incident *i, s
 void standby_incident_view(struct edge *e, const struct standby_incident *i, struct now now,
                            struct json_writer *w)
 {
-    const struct ack *snooze = ack_list_snooze(&i->facts.acks);
     int64_t due_ms = standby_decision(e, i, now).next.due_mono_ms, opened_wall_ms = now.wall_ms;
     struct arena *arena CLEARED_ARENA = arena_new(0);
     struct str detail = label_of(e, i, STR("service")), summary = summary_of(e, i, arena);
@@ -204,11 +222,7 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     json_add_str(w, edge_config(e)->federation->site);
     json_close_array(w);
     json_put_time(w, "opened_at", opened_wall_ms);
-    if (has_ack(i))
-        json_put_str(w, "acked_by", str_from(ack_list_last(&i->facts.acks)->user));
-    if (snooze != NULL && i->seen.pageable == 0)
-        json_put_time(w, "snoozed_until",
-                      now.wall_ms + (snooze->at_mono_ms + snooze->snooze_ms - now.mono_ms));
+    write_answer(i, now, w);
     JSON_PUT(w, KV("alerts", (uint64_t)i->firing.n), KV("steps", i->r.steps));
     if (edge_standby(e)->on && due_ms != NOT_DUE)
         json_put_time(w, "next_step_at", now.wall_ms + max_i64(0, due_ms - now.mono_ms));
@@ -248,7 +262,7 @@ static enum incident_group group_of(const struct standby_incident *i)
 {
     if (i->seen.pageable > 0)
         return GROUP_UNACKNOWLEDGED;
-    return has_ack(i) && i->seen.has_covered ? GROUP_ACKNOWLEDGED : GROUP_SUPPRESSED;
+    return has_ack(i) && has_covered(i) ? GROUP_ACKNOWLEDGED : GROUP_SUPPRESSED;
 }
 
 static void write_list(struct edge *e, const struct standby *s, const struct incident_query *q,
@@ -324,7 +338,8 @@ static void write_alerts(struct edge *e, const struct standby_incident *i, bool 
         const struct alert *m = alerts_find(edge_alerts(e), *fp);
         const struct standby_firing *f = standby_firing_find(i, *fp);
 
-        if (m == NULL || !alert_fires_for_paging(m) || (f != NULL && f->covered) != covered ||
+        if (m == NULL || !alert_fires_for_paging(m) ||
+            (f != NULL && (f->covered || f->covered_separately)) != covered ||
             (*all)++ >= MEMBERS_SHOWN_MAX)
             continue;
         json_open_object(w);
@@ -333,7 +348,7 @@ static void write_alerts(struct edge *e, const struct standby_incident *i, bool 
                  KV_TIME("starts_at", m->starts_wall_ms));
         labels_put_json(w, "labels", alert_labels(m, a));
         labels_put_json(w, "annotations", alert_annotations(m, a));
-        if (i->seen.has_covered)
+        if (has_covered(i))
             json_put_bool(w, "covered", covered);
         json_close_object(w);
     }
@@ -430,10 +445,14 @@ static void write_escalation(const struct edge *e, const struct standby_incident
 {
     const struct standby_step *steps = edge_config(e)->federation->standby.steps;
     size_t steps_n = edge_config(e)->federation->standby.steps_n;
-    bool after_ack = i->seen.pageable == 0 && has_ack(i) && i->seen.has_covered;
+    bool after_ack = i->seen.pageable == 0 && has_ack(i) && has_covered(i);
     const struct decision d = standby_decision(e, i, now);
-    int64_t due_ms =
-        after_ack ? min_i64(d.answers_expire_ms, d.answers_outlived_ms) : d.next.due_mono_ms;
+    int64_t separate_ms = i->seen.separate.exists && !i->seen.has_covered
+                              ? i->seen.separate.ends_mono_ms
+                              : TIME_NEVER;
+    int64_t due_ms = after_ack
+                         ? min_i64(min_i64(d.answers_expire_ms, d.answers_outlived_ms), separate_ms)
+                         : d.next.due_mono_ms;
     bool is_timed = due_ms != TIME_NEVER;
     int64_t wall_ms = now.wall_ms + (is_timed ? max_i64(0, due_ms - now.mono_ms) : 0);
     size_t first = after_ack ? 0 : (size_t)d.next.at.step;

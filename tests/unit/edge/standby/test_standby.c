@@ -216,6 +216,7 @@ static void ack_outlasts_other_incidents_with_the_same_name(void **state)
     assert_paged(&w, 70 * MS_PER_S, "sms@0 ");
     fire(&w, "DiskFull\",\"team\":\"web", false);
     assert_paged(&w, 30 * MS_PER_MIN, "");
+    assert_contains(request_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"acked_by\"");
     teardown(&w);
 }
 
