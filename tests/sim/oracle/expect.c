@@ -176,6 +176,9 @@ static void acknowledge(struct watch *w, const struct event *e)
     if (m != NULL && node < G1) {
         alerts &= sites_of(e->nodes);
         w->covered_on_standby |= alerts;
+        /* M6: Standby ends the firings of its own site, whatever the other site does. */
+        if (w->standby_notified_at[node / 2] > m->t && !(alerts & w->firing))
+            return;
         if (!counts_for_team(w, e, m))
             return;
     }
@@ -276,10 +279,11 @@ static void request(struct watch *w, const struct event *e)
     const struct event *last =
         w->request == NULL && w->declared.verb == CREATE ? w->posts[0] : w->request;
     int retry = e->verb == RESPONDER ? 3 * RETRY_S : RETRY_S;
-    bool is_retry = last != NULL && (last->verb == CREATE ? REASSIGN : last->verb) == e->verb &&
-                    last->by == e->by && last->user == e->user && last->team == e->team &&
-                    (w->ack == NULL || w->changing_ack < last) &&
-                    (e->t - last->t < retry || (e->t - last->t == retry && other_reading(w)));
+    bool is_retry =
+        last != NULL && (last->verb == CREATE ? REASSIGN : last->verb) == e->verb &&
+        last->by == e->by && last->user == e->user && last->team == e->team &&
+        (w->ack == NULL || w->changing_ack < last) && e->t - last->t <= retry &&
+        !((e->t - last->t == retry || w->acknowledged_at >= last->t) && other_reading(w));
 
     if (e->response == CONFLICT && w->suppressed == YES && (e->verb != ESCALATE || w->next != 0))
         judge(w, TRUTHFUL, "request_rejected", e->by,
