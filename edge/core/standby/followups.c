@@ -3,7 +3,6 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
-#include "common/core/escalation/followup.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
@@ -69,8 +68,7 @@ void tracked_page_mark_sent(struct followup_message *p, struct now now, struct o
     if (p->event == NOTICE_REOPENED) {
         bool is_answered = answers_stop_run(&p->incident->facts.shared);
 
-        facts_reopening_sent(p->fact, "", followup_after_reopened(is_answered, p->r.key[0] != '\0'),
-                             now);
+        facts_reopening_sent(p->fact, "", is_answered, now);
         p->r.flapping = p->incident->flapping = true;
         p->r.reopens++;
         if (p->r.key[0] != '\0' && p->outgoing.attempt.to != NULL)

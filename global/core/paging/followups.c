@@ -1,7 +1,6 @@
 #include "global/core/paging/followups.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/followup.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
@@ -288,9 +287,7 @@ static int64_t wake_mono_ms(const struct global *g, const struct followup_messag
  * alert, so it still needs a separate follow-up for any acknowledgement. */
 static void record_reopened(const struct global *g, const struct incident *i, struct sent_page *p)
 {
-    facts_reopening_sent(p, node_name(g),
-                         followup_after_reopened(incident_acked(i), p->key[0] != '\0'),
-                         node_now(g));
+    facts_reopening_sent(p, node_name(g), incident_acked(i), node_now(g));
     service_page_resume(g, i, p, 0);
 }
 

@@ -10,7 +10,6 @@
 
 #include "common/core/escalation/decide/input.h"
 #include "common/core/escalation/facts/new_fact.h"
-#include "common/core/escalation/followup.h"
 
 #define NOT_DUE INT64_MAX
 /* Replaces a longer step delay if the step reached no one, because no response can come. */
@@ -146,6 +145,14 @@ struct new_facts decide_lost_answer(const struct decide_input *in, const struct 
 /* Returns whether a pending page with this reason is owed. `is_held` means that a suppression, an
  * interruption or the support hours stop the pages of the policy. */
 bool decide_owes_page(const struct incident_facts *f, const struct reason *reason, bool is_held);
+
+struct followup {
+    enum notice_event event; /* NOTICE_PAGE if no follow-up is due. due_mono_ms is then 0. */
+    int64_t due_mono_ms;     /* May be in the past. */
+};
+
+/* At most one follow-up is due at a time, and it depends only on the current state, so a tier never
+ * has to queue a message that could become outdated. */
 struct followup decide_followup(const struct decide_input *in, const struct sent_page *p);
 /* Returns whether the incident is unacknowledged, has reopened after its resolved notification, and
  * has not paged for that yet. */

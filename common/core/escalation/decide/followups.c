@@ -6,6 +6,7 @@
 #include "common/core/escalation/decide/rules.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 
 static bool sent_page_is(const struct decide_input *in, const struct sent_page *p,
                          enum sent_page_trait trait)
@@ -95,6 +96,7 @@ static bool must_learn_of(const struct decide_input *in, const struct sent_page 
            (!has_answered || sent_page_is(in, p, SENT_PAGE_SHOWS_BUTTON));
 }
 
+/* Returns whether the incident has a new owner that does not include the recipient. */
 static bool was_relieved(const struct decide_input *in, const struct sent_page *p)
 {
     const struct incident_owner *owner = &in->facts->owner;
@@ -109,30 +111,45 @@ static bool was_relieved(const struct decide_input *in, const struct sent_page *
     return !contacts_have(&team, p->target);
 }
 
+/* A forced resolve needs no delay, because the incident cannot reopen. If the recipient does not
+ * accept resolved notifications, its page stays open for as long as the incident can reopen. */
+static int64_t resolved_notice_ms(const struct decide_input *in, const struct sent_page *p)
+{
+    bool flapping = in->resolve.is_flapping || sent_pages_have_reopened(&in->facts->paged);
+    int64_t ms = in->resolve.at_ms - (flapping ? in->resolve.backlog_ms : 0);
+
+    if (in->facts->forced)
+        return ms;
+    ms += reopen_resolved_delay_ms(flapping || !sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED),
+                                   in->reopen_window_ms);
+    /* M1: the resolved notification waits while a resolve is in doubt. */
+    return max_i64(ms, in->resolve.doubt_until_ms);
+}
+
 struct followup decide_followup(const struct decide_input *in, const struct sent_page *p)
 {
+    const struct followup none = {NOTICE_PAGE, 0};
     const struct incident_facts *f = in->facts;
     const struct ack *a = is_answered(in) ? ack_list_last(&f->acks) : NULL;
-    int64_t reopened_ms = reopened_notice_ms(in, p);
-    bool flapping = f->resolved && (in->resolve.is_flapping || sent_pages_have_reopened(&f->paged));
-    struct followup ret = followup_next(&(struct followup_state){
-        .last_sent = p->last_sent,
-        .replaced = p->key[0] != '\0' && sent_page_is_replaced(&f->paged, p),
-        .reassigned = was_relieved(in, p),
-        .follows_to_end = p->key[0] == '\0' && in->resolve.is_recent,
-        .resolved = f->resolved,
-        .resolved_mono_ms = in->resolve.at_ms - (flapping ? in->resolve.backlog_ms : 0),
-        .forced = f->forced,
-        .flapping = flapping,
-        .wants_resolved = f->resolved && sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED),
-        .reopen_window_ms = in->reopen_window_ms,
-        .acknowledged = a != NULL && must_learn_of(in, p, a),
-        .acknowledged_mono_ms = a != NULL ? max_i64(0, a->at_mono_ms) : 0,
-        .reopened = reopened_ms != NOT_DUE,
-        .reopened_mono_ms = reopened_ms});
+    bool is_in_service = p->key[0] != '\0';
 
-    /* M1: the resolved notification waits while a resolve is in doubt. */
-    if (ret.event == NOTICE_RESOLVED && !f->forced)
-        ret.due_mono_ms = max_i64(ret.due_mono_ms, in->resolve.doubt_until_ms);
-    return ret;
+    /* Recipients other than services get the resolved notification even after a reassignment. */
+    if (p->last_sent == NOTICE_REASSIGNED && f->resolved && !is_in_service && in->resolve.is_recent)
+        return (struct followup){NOTICE_RESOLVED, resolved_notice_ms(in, p)};
+    if (notice_event_closes(p->last_sent)) {
+        int64_t reopened_ms = reopened_notice_ms(in, p);
+
+        if (reopened_ms != NOT_DUE && !was_relieved(in, p))
+            return (struct followup){NOTICE_REOPENED, reopened_ms};
+        return none;
+    }
+    if (is_in_service && sent_page_is_replaced(&f->paged, p))
+        return (struct followup){NOTICE_REPLACED, 0};
+    if (was_relieved(in, p))
+        return (struct followup){NOTICE_REASSIGNED, 0};
+    if (f->resolved)
+        return (struct followup){NOTICE_RESOLVED, resolved_notice_ms(in, p)};
+    if (p->last_sent == NOTICE_PAGE && a != NULL && must_learn_of(in, p, a))
+        return (struct followup){NOTICE_ACKNOWLEDGED, max_i64(0, a->at_mono_ms)};
+    return none;
 }

@@ -117,8 +117,9 @@ void facts_forget_sent_page(struct incident_facts *f, struct sent_page *p);
 void facts_page_follows(struct sent_page *p, const struct sent_page *other);
 void facts_followup_sent(struct sent_page *p, enum notice_event event);
 void facts_resolved_in_doubt(struct sent_page *p);
-void facts_reopening_sent(struct sent_page *p, const char *by, enum notice_event stands_for,
-                          struct now now);
+/* NOTICE_REOPENED already mentions any acknowledgement, so most recipients need no separate one. A
+ * service such as PagerDuty opens a new alert for it, so it still needs NOTICE_ACKNOWLEDGED. */
+void facts_reopening_sent(struct sent_page *p, const char *by, bool is_answered, struct now now);
 /* Record where a service such as PagerDuty keeps the page, and for how long repeats reuse it. */
 void facts_service_address(struct sent_page *p, struct str address);
 void facts_service_open(struct sent_page *p, uint64_t until_s, uint64_t level);

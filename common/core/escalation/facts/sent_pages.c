@@ -134,13 +134,12 @@ void facts_resolved_in_doubt(struct sent_page *p)
 
 /* The page count rises, so that a merge does not prefer a record that shows the page as resolved.
  */
-void facts_reopening_sent(struct sent_page *p, const char *by, enum notice_event stands_for,
-                          struct now now)
+void facts_reopening_sent(struct sent_page *p, const char *by, bool is_answered, struct now now)
 {
     str_copy(p->by, sizeof(p->by), str_from(by));
     p->reopened_n = p->page_count++;
     p->sent_wall_ms = now.wall_ms;
-    p->last_sent = stands_for;
+    p->last_sent = is_answered && p->key[0] == '\0' ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
 }
 
 void facts_page_follows(struct sent_page *p, const struct sent_page *other)

@@ -1,6 +1,7 @@
 /* Tests which follow-up is due for a recipient, and when. */
-#include "common/core/escalation/followup.h"
-
+#define WRITES_FACTS
+#include "common/core/escalation/decide/decide.h"
+#include "common/core/escalation/facts/record.h"
 #include "common/core/escalation/reopen.h"
 #include "tests/lib/test.h"
 
@@ -9,9 +10,16 @@
 #define RESOLVED .resolved = true, .resolved_mono_ms = 200, .reopen_window_ms = WINDOW_MS
 #define REOPENED .reopened = true, .reopened_mono_ms = 300
 
+struct situation {
+    enum notice_event last_sent;
+    bool acknowledged, replaced, reassigned, reopened;
+    bool resolved, forced, flapping, wants_resolved;
+    int64_t acknowledged_mono_ms, resolved_mono_ms, reopened_mono_ms, reopen_window_ms;
+};
+
 static const struct {
     const char *name;
-    struct followup_state state;
+    struct situation state;
     struct followup want;
 } cases[] = {
     {"no change", {0}, {NOTICE_PAGE, 0}},
@@ -47,14 +55,58 @@ static const struct {
     {"reopened while the page is open", {REOPENED}, {NOTICE_PAGE, 0}},
 };
 
+static bool sent_page_is(const void *of, const struct sent_page *p UNUSED,
+                         enum sent_page_trait trait)
+{
+    const struct situation *s = of;
+
+    return trait == SENT_PAGE_WANTS_RESOLVED && (s->wants_resolved || s->reopened);
+}
+
+static struct followup followup_in(const struct situation *s)
+{
+    static const struct decide_lookups lookups = {.sent_page_is = sent_page_is};
+    char target[] = "ops", integration[] = "pagerduty[0]";
+    struct sent_page page = {.target = target,
+                             .integration = integration,
+                             .key = "key",
+                             .page_count = 1,
+                             .maybe_resolved_n = s->reopened,
+                             .last_sent = s->last_sent};
+    struct sent_page later = page, *pages[] = {&page, &later};
+    struct ack ack = {.at_mono_ms = s->acknowledged_mono_ms};
+    const struct incident_facts facts = {.shared = {.owner.n = s->reassigned,
+                                                    .acks = {.v = &ack, .n = s->acknowledged},
+                                                    .forced = s->forced},
+                                         .paged = {.v = pages, .n = s->replaced ? 2 : 1},
+                                         .resolved = s->resolved};
+    const struct decide_input in = {
+        .facts = &facts,
+        .firings.reopened_ms = s->reopened_mono_ms,
+        .resolve = {.at_ms = s->resolved_mono_ms, .is_flapping = s->flapping},
+        .reopen_window_ms = s->reopen_window_ms,
+        .lookups = &lookups,
+        .of = s};
+
+    return decide_followup(&in, &page);
+}
+
 static void picks_the_follow_up_and_its_time(void **state UNUSED)
 {
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct followup got = followup_next(&cases[i].state);
+        struct followup got = followup_in(&cases[i].state);
 
         if (got.event != cases[i].want.event || got.due_mono_ms != cases[i].want.due_mono_ms)
             fail_msg("%s: got event %d at %ld", cases[i].name, (int)got.event, got.due_mono_ms);
     }
+}
+
+static enum notice_event followup_after_reopened(bool is_answered, bool has_key)
+{
+    struct sent_page page = {.key = {has_key ? 'k' : '\0'}, .last_sent = NOTICE_RESOLVED};
+
+    facts_reopening_sent(&page, "", is_answered, (struct now){0});
+    return page.last_sent;
 }
 
 static void a_service_needs_the_acknowledgement_again_after_reopening(void **state UNUSED)
