@@ -209,3 +209,15 @@ void json_put_fields(struct json_writer *w, const struct json_field *table, size
             json_put_all(w, &kv, 1);
     }
 }
+
+void json_put_structs(struct json_writer *w, const char *key, const struct json_field *table,
+                      size_t n, const void *v, size_t count, size_t size)
+{
+    json_key_array(w, key);
+    for (size_t i = 0; i < count; i++) {
+        json_open_object(w);
+        json_put_fields(w, table, n, (const char *)v + i * size);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}

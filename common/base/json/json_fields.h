@@ -92,6 +92,9 @@ struct json_field {
     ((o), (const struct json_field[]){__VA_ARGS__}, \
      sizeof((const struct json_field[]){__VA_ARGS__}) / sizeof(struct json_field), NULL, (err))
 #define JSON_PUT_FIELDS(w, table, from) json_put_fields((w), (table), ARRAY_SIZE(table), (from))
+/* Writes the member `key` as an array with one object for each of the `count` structs at `v`. */
+#define JSON_PUT_STRUCTS(w, key, table, v, count) \
+    json_put_structs((w), (key), (table), ARRAY_SIZE(table), (v), (count), sizeof(*(v)))
 
 MUST_CHECK int json_get_fields(struct json_object *o, const struct json_field *table, size_t n,
                                void *to, struct err *err);
@@ -99,3 +102,5 @@ MUST_CHECK int json_view_get_fields(const struct json_view *o, const struct json
                                     size_t n, void *to, struct err *err);
 void json_put_fields(struct json_writer *w, const struct json_field *table, size_t n,
                      const void *from);
+void json_put_structs(struct json_writer *w, const char *key, const struct json_field *table,
+                      size_t n, const void *v, size_t count, size_t size);

@@ -54,13 +54,7 @@ void standby_notes_write(struct json_writer *w, const struct standby_notes *l)
 {
     if (l->n == 0)
         return;
-    json_key_array(w, "notes");
-    VEC_EACH (l, const struct standby_note, n) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, n);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "notes", fields, l->v, l->n);
 }
 
 bool standby_notes_merge(struct standby_notes *l, struct json_object *record)

@@ -93,13 +93,7 @@ void digest_records_write(struct json_writer *w, const struct digest_records *l)
 {
     if (l->n == 0)
         return;
-    json_key_array(w, "digests");
-    VEC_EACH (l, const struct digest_record, r) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, r);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "digests", fields, l->v, l->n);
 }
 
 /* Adds a record that has been read, if it is complete, and then clears it. */

@@ -72,13 +72,7 @@ void relay_request_write(struct buf *b, const struct relay_request *r)
 
     json_begin(&w, b);
     JSON_PUT_FIELDS(&w, request_fields, r);
-    json_key_array(&w, "streams");
-    for (size_t n = 0; n < r->cursors_n; n++) {
-        json_open_object(&w);
-        JSON_PUT_FIELDS(&w, cursor_fields, &r->cursors[n]);
-        json_close_object(&w);
-    }
-    json_close_array(&w);
+    JSON_PUT_STRUCTS(&w, "streams", cursor_fields, r->cursors, r->cursors_n);
     json_close_object(&w);
 }
 
@@ -112,13 +106,7 @@ static void write_stream(struct json_writer *w, const struct relay_stream *s)
     for (size_t n = 0; n < s->rows_n; n++)
         write_row(w, &s->rows[n]);
     json_close_array(w);
-    json_key_array(w, "overrides");
-    for (size_t n = 0; n < s->overrides_n; n++) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, override_fields, &s->overrides[n]);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "overrides", override_fields, s->overrides, s->overrides_n);
     json_close_object(w);
 }
 

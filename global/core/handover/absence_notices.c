@@ -79,13 +79,7 @@ static void store(const struct seen_conflicts *all, struct out *out)
 {
     struct json_writer *w = json_start(out_arena(out));
 
-    json_key_array(w, "conflicts");
-    VEC_EACH (all, const struct seen_conflict, c) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, c);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "conflicts", fields, all->v, all->n);
     out_put(out, GLOBAL_ROW_META, STR(ABSENCE_NOTICES_ROW), json_finish(w));
 }
 

@@ -101,13 +101,7 @@ void opt_outs_write(struct json_writer *w, const struct global *g)
 
     if (t->n == 0)
         return;
-    json_key_array(w, "opt_outs");
-    for (size_t i = 0; i < t->n; i++) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, &t->v[i]);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "opt_outs", fields, t->v, t->n);
 }
 
 bool opt_out_applies(const struct global *g, struct str name, struct str number)

@@ -272,13 +272,7 @@ void deliveries_write(struct json_writer *w, const struct incident_facts *f, boo
     json_put_flag(w, "round_reopened", round_has_flag(f, f->deliveries.reopened));
     if (!with_records || f->deliveries.n == 0)
         return;
-    json_key_array(w, "deliveries");
-    VEC_EACH (&f->deliveries, const struct delivery, d) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, d);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "deliveries", fields, f->deliveries.v, f->deliveries.n);
 }
 
 void deliveries_read(const struct json_view *o, struct incident_facts *f)

@@ -40,13 +40,7 @@ static void put_shifts(struct json_writer *w, const struct shift_facts *l)
 {
     if (l->n == 0)
         return;
-    json_key_array(w, "shifts");
-    VEC_EACH (l, const struct shift_fact, s) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, shift_fields, s);
-        json_close_object(w);
-    }
-    json_close_array(w);
+    JSON_PUT_STRUCTS(w, "shifts", shift_fields, l->v, l->n);
 }
 
 void facts_write_row(struct json_writer *w, const struct incident_facts *f,
