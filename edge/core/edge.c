@@ -468,7 +468,8 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     first_alert_run(e, out);
     sweep(e, now, out);
     lingering_expire(e, now);
-    /* After a start, this finds the copies of peers' alerts, before any new row replaces theirs. */
+    /* Sharing runs before suppression, because it restores each alert's copy flag after a restart.
+     * A suppression change would otherwise be forwarded without that flag. */
     wake = alert_sharing_run(e, now, out);
     wake = min_i64(wake, edge_suppress_run(e, now, out));
     wake = min_i64(wake, edge_peers_run(e, now, out));

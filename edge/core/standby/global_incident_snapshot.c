@@ -451,7 +451,7 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
         hint != NULL && hint->covered && row->first_seen_mono_ms <= hint->received_mono_ms;
     const struct ack *newest = NULL;
 
-    if (i->acks_end_mono_ms <= i->received_mono_ms) /* M1: they have ended with their firings. */
+    if (i->acks_end_mono_ms <= i->received_mono_ms) /* M1: the answers have already ended. */
         return NULL;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
         if (!a->revoked && (is_covered || covers(k, i, a, row)) &&
@@ -659,8 +659,8 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
         if (a->revoked ||
             (a->snooze_ms == 0 && a->lists_episodes && !is_listed &&
              a->gaps < i->shared.ends.notified) ||
-            !(!is_listed ? has_episode_since(k, &a->firings, row, first)
-                         : uplink_row_is_delivered(edge_uplink(e), first)))
+            !(is_listed ? uplink_row_is_delivered(edge_uplink(e), first)
+                        : has_episode_since(k, &a->firings, row, first)))
             continue;
         set_answer(e, i, a, v);
         if (!has_episode_since(k, &a->firings, row, row->chain.steady_episode))

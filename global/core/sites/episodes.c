@@ -78,6 +78,7 @@ struct time_span episode_of_row(const struct global *g, const struct member *m,
     int64_t to_ms = min_i64(event_mono(g, m, row->resolved_age_ms, row->ends_wall_ms),
                             end_at_peer(m, row->starts_wall_ms, from_ms));
 
+    /* R1: a late resolve does not extend an episode that has already ended elsewhere. */
     if (m->s.firing && !m->holds_open && m->ended_elsewhere_wall_ms > 0 &&
         row->episode == m->s.episode)
         to_ms = min_i64(to_ms, member_ended_episode(g, m).to_mono_ms);

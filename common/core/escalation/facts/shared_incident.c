@@ -227,8 +227,7 @@ unsigned shared_incident_merge_progress(struct shared_incident *s,
         (other->new_alerts.rounds == s->new_alerts.rounds &&
          other->new_alerts.wall_ms < s->new_alerts.wall_ms))
         s->new_alerts.wall_ms = other->new_alerts.wall_ms;
-    /* M3: a forced resolve covers the rows that its node knew, and not those of a concurrent step.
-     */
+    /* M3: a concurrent step must not extend a forced resolve to further alerts. */
     if (other->forced && !s->forced)
         stream_cursors_clear(&s->notified_known);
     if (other->forced || !s->forced)
