@@ -2,6 +2,7 @@
 that an ack or a step of one counts at the other."""
 import os
 import time
+from datetime import UTC, datetime, timedelta
 
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
 from kill_run import ALERTMANAGER_YML, GLOBAL_YML
@@ -10,9 +11,10 @@ LABELS = {"alertname": "DiskFull", "severity": "critical"}
 
 
 def post(c, firing):
-    now = time.time()
-    at = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now + (3600 if firing else -1)))
-    assert request(c.edge_url("fra1", "e1") + "/api/v2/alerts", [{"labels": LABELS, "endsAt": at}])[0] == 200
+    """The times have fractions of a second, because the nodes compute the length of the gap from them."""
+    now = datetime.now(UTC)
+    times = {"startsAt": now.isoformat(), "endsAt": (now + timedelta(hours=1)).isoformat()} if firing else {"endsAt": now.isoformat()}
+    assert request(c.edge_url("fra1", "e1") + "/api/v2/alerts", [{"labels": LABELS, **times}])[0] == 200
 
 
 def shown(c, node):
