@@ -143,11 +143,21 @@ static void apply_sender_ack(const struct review *v, struct standby_incident *i,
         i->seen.unacked_mono_ms = max_i64(i->seen.unacked_mono_ms, ends_ms);
 }
 
+/* R6: the end of a snooze also ends the earlier answers to its firings. */
+static bool is_replaced_by_snooze(const struct review *v, const struct standby_incident *i,
+                                  const struct standby_firing *f, const struct ack_list *acks)
+{
+    return i->r.ack.snoozed && (f->covered || f->lapsed) &&
+           ack_list_find(acks, str_from(i->r.ack.id)) == NULL &&
+           standby_global_mono(v->s->global_state, ack_list_last(acks)->at_wall_ms) <
+               i->ack_mono_ms;
+}
+
 /* R6: each global incident's answers end separately. If several incidents share a standby ID, an
  * answer therefore only holds its own alerts, and does not become a fact of the standby incident.
  */
 static bool apply_separate_answer(const struct review *v, struct standby_incident *i,
-                                  struct candidate *c)
+                                  const struct standby_firing *f, struct candidate *c)
 {
     struct standby_separate_answer a = {.exists = true,
                                         .is_snooze = ack_list_snooze(c->global.acks) != NULL,
@@ -157,7 +167,7 @@ static bool apply_separate_answer(const struct review *v, struct standby_inciden
     if (c->global.returned_mono_ms != TIME_NEVER && !a.is_snooze)
         a.ends_mono_ms = min_i64(a.ends_mono_ms, c->global.returned_mono_ms + v->s->reopen_ms);
     c->global.ack = NULL;
-    if (!hold(v, c, a.ends_mono_ms))
+    if (is_replaced_by_snooze(v, i, f, c->global.acks) || !hold(v, c, a.ends_mono_ms))
         return false;
     c->global.incident = STR_EMPTY;
     if (!i->seen.separate.exists || a.ends_mono_ms < i->seen.separate.ends_mono_ms)
@@ -176,7 +186,7 @@ static void add_alert(const struct review *v, struct standby_incident *i, struct
         apply_sender_ack(v, i, c);
     f->covered_separately = v->s->on && c->global.ack != NULL &&
                             standby_global_summary(v->e, c->id).is_shared &&
-                            apply_separate_answer(v, i, c);
+                            apply_separate_answer(v, i, f, c);
     if (v->s->on)
         (void)hold(v, c,
                    c->global.due_mono_ms == TIME_NEVER ? TIME_NEVER : c->global.held_until_mono_ms);

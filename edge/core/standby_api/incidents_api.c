@@ -22,8 +22,8 @@
 #define PREFIX_MIN 6
 #define MEMBERS_SHOWN_MAX 100
 
-/* Returns the open incident whose ID starts with `id`, or NULL if there is no match, the prefix is
- * ambiguous, or it is shorter than PREFIX_MIN. */
+/* Returns the open incident whose standby ID or global ID starts with `id`, or NULL if there is no
+ * match, the prefix is ambiguous, or it is shorter than PREFIX_MIN. */
 static struct standby_incident *find_by_prefix(const struct standby *s, struct str id,
                                                struct now now)
 {
@@ -32,7 +32,8 @@ static struct standby_incident *find_by_prefix(const struct standby *s, struct s
     if (id.n < PREFIX_MIN)
         return NULL;
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (!standby_is_answerable(i, now) || !str_starts(str_from(standby_display_id(i)), id))
+        if (!standby_is_answerable(i, now) ||
+            !(str_starts(str_from(i->r.id), id) || str_starts(str_from(i->global_id), id)))
             continue;
         if (found != NULL)
             return NULL;

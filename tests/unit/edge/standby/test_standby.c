@@ -220,6 +220,39 @@ static void ack_outlasts_other_incidents_with_the_same_name(void **state)
     teardown(&w);
 }
 
+/* The ID in the list can change from the standby ID to that of a global incident at any time. */
+static void standby_id_stays_valid_beside_a_global_id(void **state UNUSED)
+{
+    char id[STANDBY_ID_N + 1], path[120];
+    struct world w;
+
+    fire_and_partition(&w, ",\"next_ms\":60000");
+    assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
+    standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
+    (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
+    assert_int_equal(request_as(&w, 0, "mia", "POST", path, "")->status, 200);
+    assert_paged(&w, 30 * MS_PER_MIN, "");
+    teardown(&w);
+}
+
+static void snooze_replaces_the_ack_of_an_incident_with_the_same_name(void **state UNUSED)
+{
+    char id[STANDBY_ID_N + 1] = INCIDENT, path[120];
+    struct world w;
+
+    fire_for_two_teams(&w, 0, true);
+    assert_paged(&w, 70 * MS_PER_S, "sms@0 ");
+    edge_standby(first_edge(&w))->may_snooze = true;
+    id[0] = 'f';
+    (void)snprintf(path, sizeof(path), INCIDENTS "/%s/snooze", id);
+    assert_int_equal(request_as(&w, 0, "mia", "POST", path, "{\"duration\":\"3m\"}")->status, 200);
+    fire(&w, "DiskFull\",\"team\":\"web", false);
+    assert_paged(&w, 175 * MS_PER_S, "");
+    assert_paged(&w, 10 * MS_PER_S, "sms@0 ");
+    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
+    teardown(&w);
+}
+
 /* A new alert fires after the ack, and the partition starts while the global node is still waiting
  * to page for it. */
 static void alert_not_covered_by_an_ack_is_paged_immediately(void **state)
@@ -541,6 +574,8 @@ int main(void)
         cmocka_unit_test(ack_from_another_epoch_is_compared_by_time),
         cmocka_unit_test(ack_covers_only_its_incident),
         cmocka_unit_test(ack_outlasts_other_incidents_with_the_same_name),
+        cmocka_unit_test(standby_id_stays_valid_beside_a_global_id),
+        cmocka_unit_test(snooze_replaces_the_ack_of_an_incident_with_the_same_name),
         cmocka_unit_test(alert_not_covered_by_an_ack_is_paged_immediately),
         cmocka_unit_test(exhausted_policy_is_not_restarted),
         cmocka_unit_test(alert_without_a_mirror_is_paged_immediately),
