@@ -75,9 +75,11 @@ static void on_receipts_lost(unsigned nodes, void *arg)
     }
 }
 
-static bool is_sending(struct now now, void *arg)
+static bool is_incomplete(struct now now, void *arg)
 {
-    return standby_is_sending(arg, now);
+    const struct standby *s = arg;
+
+    return standby_is_sending(s, now) || (s->lacks_answers && s->peer_has_key);
 }
 
 static void on_directives(const struct json_view *response, struct out *out, void *arg)
@@ -88,7 +90,7 @@ static void on_directives(const struct json_view *response, struct out *out, voi
 struct uplink_standby_hooks standby_uplink_hooks(struct standby *s)
 {
     return (struct uplink_standby_hooks){.lacks_records = lacks_records,
-                                         .is_sending = is_sending,
+                                         .is_incomplete = is_incomplete,
                                          .write_journal = write_journal,
                                          .on_journal_done = on_journal_done,
                                          .on_receipts_lost = on_receipts_lost,

@@ -276,6 +276,7 @@ struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bo
     i = standby_add_incident(s, str_from(r.id), title);
     if (strcmp(i->r.id, r.id) != 0)
         return NULL;
+    s->lacks_answers |= !is_trusted && r.ack.id[0] != '\0';
     /* Ignore an acknowledgement that the global tier has revoked. A peer that is not on standby yet
      * may still send it from the previous network partition. */
     if (!is_trusted || (s->on && standby_global_ack_is_revoked(s, r.id, str_from(r.ack.id),

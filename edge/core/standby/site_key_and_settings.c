@@ -54,9 +54,14 @@ void standby_update_key(struct standby *s, const struct json_view *response, str
     update_reopen_window(s, response, out);
     update_flag(&s->may_snooze, "snooze", STR(ROW_SNOOZE), response, out);
     update_flag(&s->message_links, "message_links", STR(ROW_MESSAGE_LINKS), response, out);
-    if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key) ||
-        str_eq_c(key, s->key))
+    if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key)) {
+        s->lacks_answers = false; /* They can never be verified. */
         return;
+    }
+    if (str_eq_c(key, s->key))
+        return;
+    if (s->lacks_answers)
+        s->sync_requests = 0;
     /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): JSON_GET has set `key` */
     memcpy(s->key, key.p, key.n);
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_KEY), arena_str(out_arena(out), key));

@@ -194,7 +194,9 @@ struct standby {
     int64_t peer_replaced_mono_ms;
     bool peer_has_key; /* The last message from a peer had a signature, and no peer has left since.
                         */
-    bool had_peers;    /* The cluster has had another edge since standby began. */
+    /* This edge has discarded a peer's acknowledgement because it had no key to verify it. */
+    bool lacks_answers;
+    bool had_peers; /* The cluster has had another edge since standby began. */
     struct link_rate_limit link_rate_limit; /* Rate limit for links with an invalid key. */
     struct outbox pages;
     struct pacer pacer;

@@ -650,7 +650,7 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
         d->mirrors_lacking = edge_mirrors_lacking(u->mirrors, i) ||
                              (d->responding && (lanes_node_lost_rows(u->nodes[i]) ||
                                                 u->standby.lacks_records(i, u->standby.arg) ||
-                                                u->standby.is_sending(now, u->standby.arg)));
+                                                u->standby.is_incomplete(now, u->standby.arg)));
         behind = lanes_left_behind(u, u->nodes[i], now);
         if (behind && !d->left_behind)
             OUT_LOG(out, LOG_WARN, "uplink",

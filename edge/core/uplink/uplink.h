@@ -28,9 +28,9 @@ struct uplink;
 struct uplink_standby_hooks {
     /* Returns whether the node lacks any standby record. */
     bool (*lacks_records)(size_t node, void *arg);
-    /* Returns whether a standby page is in flight. The global nodes have yet to learn its
-     * outcome. */
-    bool (*is_sending)(struct now now, void *arg);
+    /* Returns whether the records still lack the outcome of a page in flight, or a peer's
+     * acknowledgement (I4). */
+    bool (*is_incomplete)(struct now now, void *arg);
     /* Adds the standby records that the node lacks to the JSON object of a journal request. */
     void (*write_journal)(size_t node, struct now now, struct json_writer *w, void *arg);
     /* Called when a journal request has finished. If `ok` is false, its records must be sent
