@@ -15,6 +15,7 @@
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
+#include "global/core/standby/resume_after_standby.h"
 #include "global/core/status/self_check.h"
 
 #include <errno.h>
@@ -439,6 +440,7 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
     b->start = false;
     if (b->from <= b->to)
         return false;
+    standby_on_progress(g, s, out);
     send_receipt(g, &j->request, &s->at, out);
     return true;
 }

@@ -80,6 +80,7 @@ struct site {
     struct mirror_links mirrors;
     /* Records of what the site's edges did on standby, by id. Owned by standby/journal.h. */
     struct standby_report *standby;
+    bool acks_await_backlog; /* See standby_ack_awaits_backlog. */
     /* When the pages sent on standby are added to the timelines, or 0 if none are pending. */
     int64_t timeline_due_mono_ms;
     UT_hash_handle hh;

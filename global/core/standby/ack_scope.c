@@ -10,6 +10,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 #include "global/core/standby/journal.h"
 #include "global/core/standby/resume_after_standby.h"
 
@@ -57,6 +58,41 @@ static bool is_by_user(const struct standby_report *d)
     return d->r.ack.by_user;
 }
 
+static bool is_member(const struct global *g, const struct team *team, struct str user,
+                      struct arena *a)
+{
+    for (size_t n = 0; n < team->members.n && user.n > 0; n++) {
+        if (str_eq(login_owner(node_config(g), team->members.v[n], a), user))
+            return true;
+    }
+    return false;
+}
+
+/* On standby, the edges of a group share their alerts, so one edge's backlog has all of them. */
+static bool has_backlog(const struct stream *of)
+{
+    const struct stream *s;
+    bool is_connected = false;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (!stream_connected(s) || !stream_same_group(s, of))
+            continue;
+        if (stream_is_fully_received(s))
+            return false;
+        is_connected = true;
+    }
+    return is_connected;
+}
+
+bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
+                                const struct standby_report *d, struct arena *a)
+{
+    return d->covered.n > 1 && ack_find(m->incident, str_from(d->r.ack.id)) == NULL &&
+           has_backlog(m->stream) &&
+           !is_member(g, m->incident->team, login_owner(node_config(g), str_from(d->r.ack.by), a),
+                      a);
+}
+
 static const char *objection(const struct global *g, const struct member *m,
                              const struct standby_report *d, struct arena *a)
 {
@@ -71,10 +107,8 @@ static const char *objection(const struct global *g, const struct member *m,
         return "the incident has been escalated or reassigned since";
     if (user.n == 0 && is_by_user(d))
         return "this user does not exist at the global tier";
-    for (size_t n = 0; n < team->members.n && user.n > 0; n++) {
-        if (str_eq(login_owner(node_config(g), team->members.v[n], a), user))
-            return NULL;
-    }
+    if (is_member(g, team, user, a))
+        return NULL;
     if (d->teams_version != members_version(g))
         count_teams(g, m->stream->site, NULL);
     if (d->teams_version != members_version(g)) /* The listed firings have not arrived yet. */

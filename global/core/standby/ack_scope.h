@@ -5,6 +5,7 @@
 
 #include "common/base/str.h"
 
+struct arena;
 struct global;
 struct member;
 struct out;
@@ -14,6 +15,9 @@ struct standby_report;
  * the reason is added to the incident's timeline. */
 bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
                          struct out *out);
+/* R4: returns whether that result may depend on another team's alerts that are still in transit. */
+bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
+                                const struct standby_report *d, struct arena *a);
 
 struct ack;
 struct incident;

@@ -459,7 +459,7 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
-static bool apply_reports(struct global *g, struct incident *i, struct out *out)
+static bool apply_reports(struct global *g, struct incident *i, bool is_step_due, struct out *out)
 {
     struct report_cache cache = {0};
     const struct member *m;
@@ -471,15 +471,19 @@ static bool apply_reports(struct global *g, struct incident *i, struct out *out)
         if (d == NULL)
             continue;
         standby_timeline_add_notes(g, i, m, d, out);
-        changed |= fired_before_ack(g, m, d) && !is_outdated(m) &&
-                   !may_be_for_previous(g, i, m, d) && cover_member(g, i, m, d, out);
+        if (!fired_before_ack(g, m, d) || is_outdated(m) || may_be_for_previous(g, i, m, d))
+            continue;
+        if (!is_step_due && standby_ack_awaits_backlog(g, m, d, out_arena(out)))
+            m->stream->site->acks_await_backlog = true;
+        else
+            changed |= cover_member(g, i, m, d, out);
     }
     return changed;
 }
 
-bool standby_acknowledge(struct global *g, struct incident *i, struct out *out)
+static bool acknowledge(struct global *g, struct incident *i, bool is_step_due, struct out *out)
 {
-    if (!apply_reports(g, i, out))
+    if (!apply_reports(g, i, is_step_due, out))
         return false;
     (void)ends_apply_to_acks(i);
     ack_coverage_review(g, i);
@@ -489,14 +493,26 @@ bool standby_acknowledge(struct global *g, struct incident *i, struct out *out)
     return true;
 }
 
-void standby_apply_acks(struct global *g, const struct site *site, struct out *out)
+bool standby_acknowledge(struct global *g, struct incident *i, struct out *out)
 {
+    return acknowledge(g, i, true, out);
+}
+
+void standby_apply_acks(struct global *g, struct site *site, struct out *out)
+{
+    site->acks_await_backlog = false;
     if (site->standby == NULL)
         return;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (!i->resolved && i->system == NULL)
-            (void)standby_acknowledge(g, i, out);
+            (void)acknowledge(g, i, false, out);
     }
+}
+
+void standby_on_progress(struct global *g, const struct stream *s, struct out *out)
+{
+    if (s->site->acks_await_backlog && stream_is_fully_received(s))
+        standby_apply_acks(g, s->site, out);
 }
 
 /* ---- unreachable sites ---- */
