@@ -8,6 +8,7 @@
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/ends.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/gaps.h"
@@ -268,7 +269,8 @@ static bool is_own_snooze(const struct incident *i, const struct standby_ack *a)
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
 static const struct ack *add_standby_ack(struct global *g, struct incident *i,
-                                         const struct standby_report *d, struct out *out)
+                                         const struct member *m, const struct standby_report *d,
+                                         struct out *out)
 {
     struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
     struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = covered_cursor(i, d)};
@@ -279,7 +281,9 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
         is_own_snooze(i, &d->r.ack) ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
     answer.bounded = answer.lists_episodes = true;
     answer.gaps = i->ends.notified;
-    answer.lap = i->at.lap;
+    /* M6: a run for new alerts continues if it has not included the answered firing. */
+    answer.lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
+                              (m->covered || named_awaits_page(g, i, m)));
     stream_cursors_add(&answer.firings.rows, str_from(d->r.ack.stream), &at);
     a = ack_record(g, i, &answer);
     if (a == NULL)
@@ -342,7 +346,7 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
     bool changed = a == NULL;
 
     if (a == NULL && standby_ack_applies(g, m, d, out))
-        a = add_standby_ack(g, i, d, out);
+        a = add_standby_ack(g, i, m, d, out);
     if (a == NULL)
         return false;
     if (a->revoked || !a->bounded)
@@ -487,8 +491,10 @@ static bool acknowledge(struct global *g, struct incident *i, bool is_step_due, 
         return false;
     (void)ends_apply_to_acks(i);
     ack_coverage_review(g, i);
-    if (incident_acked(i))
+    if (incident_acked(i)) {
+        facts_answers_end_run(&i->facts);
         pages_drop(g, i, "acked", out);
+    }
     incident_changed(g, i);
     return true;
 }
