@@ -1,8 +1,10 @@
 """What happens to an escalation, a link and the history when a site reconnects after standby (rule M6)."""
 import re
+import time
 import urllib.request
 from collections.abc import Iterator
 from contextlib import closing
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -55,25 +57,29 @@ def test_a_standby_link_acknowledges_after_the_reconnect(c: Team) -> None:
 
 
 def test_explain_shows_standby_events_at_their_real_times(c: Team) -> None:
+    c.environment["TZ"] = "UTC"
     c.launch()
     c.cut(SITE)
     c.wait_for_standby()
+    fired_at = time.time()
     c.fire("a")
     assert c.acknowledge(c.page(1), EDGE) == 200
+    received_at = c.receiver.pages()[0]["at"]
     c.fire("c", service="clock")
     c.page(2)
     c.fire("c", service="clock", firing=False)
     wait_for("a resolved notification, which takes 15 seconds", PATIENCE_S, lambda: c.pages("resolved"))
+    reconnected_at = time.time()
     c.heal(SITE)
 
     def explain() -> str:
         text = c.tocsinctl("explain", "host=a", check=False).stdout
-        return text if "while the site was on standby" in text else ""
+        return text if "while the site was on standby" in text and "ann acknowledged" in text else ""
 
-    summary, *events = wait_for("the standby page in the history", PATIENCE_S, explain).splitlines()[1:]
-    print(summary, *events, sep="\n")
-    paged_at, acknowledged_at = re.findall(r" at \D*(\d[-\d :]*\d)", summary)[:2]
-    assert paged_at in events[-1]
-    assert "standby" in events[-1]
-    assert acknowledged_at in events[-2]
-    assert "acknowledged" in events[-2]
+    text = wait_for("the standby page and its acknowledgement in the history", PATIENCE_S, explain)
+    timestamp = r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d)"
+    for event, earliest in (("sms was paged", fired_at), ("ann acknowledged the incident", received_at)):
+        in_summary, in_history = re.findall(f"{event} at {timestamp}", text), re.findall(f"{timestamp} +{event}", text)
+        assert in_summary and in_history, text
+        for shown in in_summary + in_history:
+            assert int(earliest) <= datetime.fromisoformat(shown).replace(tzinfo=UTC).timestamp() < int(reconnected_at), text

@@ -33,21 +33,33 @@ def from_now(seconds: int) -> str:
     return (datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds)).isoformat()
 
 
-def test_a_disconnected_edge_gets_an_acknowledgement_from_its_peer(c: Site) -> None:
+def test_a_disconnected_edge_gets_an_acknowledgement_and_a_snooze_from_its_peer(c: Site) -> None:
     c.direct_edge = "e2"
-    c.launch()
+    # The next step is overdue when standby begins, so an unanswered incident pages immediately.
+    c.launch({"steps": [{"notify": [{"user": "ann"}], "delay": "10s"}]}, standby_delay="2s")
     c.cut(SITE)
     c.fire("a")
     assert c.acknowledge(c.page(1), "g1") in (200, 202)
     database = [Path(c.path(f"data-{SITE}-e1", name)) for name in ("tocsin.db-wal", "tocsin.db")]
     wait_for("the acknowledgement at e1", PATIENCE_S, lambda: any(b"acknowledged" in path.read_bytes() for path in database))
+    c.fire("b", service="mail")
+    page = wait_for("the page for b", PATIENCE_S, lambda: [page for page in c.pages() if hosts_of(page) == {"b"}])[0]
+    assert c.ask("g1", f"/api/v1/incidents/{page['tocsin']['incident']}/snooze", {"duration": "1h"})[0] in (200, 202)
+    wait_for("the snooze at e1", PATIENCE_S, lambda: any(b"snooze_ms" in path.read_bytes() for path in database))
     assert phones.metric(c.edge_url(SITE, "e1"), "tocsin_peer_mirrors_applied_total") > 0
     c.kill(f"{SITE}/e2")
     c.sites[SITE].remove("e2")
     c.wait_for_standby()
+    c.fire("control", service="web")
+
+    def standby_hosts() -> list[str]:
+        return [host for page in c.pages() if page["tocsin"]["reason"] == "standby" for host in hosts_of(page)]
+
+    wait_for("two standby pages for the control alert", PATIENCE_S, lambda: standby_hosts().count("control") >= 2)
+    assert set(standby_hosts()) == {"control"}
     c.wait_for_incident(f"{SITE}/e1", state="acknowledged", acked_by="ann")
-    c.fire("b", service="web")
-    assert hosts_of(c.page(2)) == {"b"}
+    incidents = phones.ask(f"{c.edge_url(SITE, 'e1')}/api/v1/incidents")[1]["incidents"]
+    assert [i["detail"] for i in incidents if "snoozed_until" in i] == ["mail"]
 
 
 def test_one_alarm_lists_the_incidents_that_resolved_during_a_partition(c: Site) -> None:

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from cluster import Cluster, Receiver, free_port_base, request, wait_for
+from cluster import USER, Cluster, Receiver, free_port_base, request, wait_for
 
 PATIENCE_S = 200
 GLOBAL_YML = """\
@@ -15,8 +15,12 @@ globals: @GLOBALS@
 cluster: {secret_file: cluster.key}
 reopen_window: 2s
 receivers: [{name: pager, webhook_configs: [{url: "@RECEIVER@/pager"}]}]
-teams: [{name: root, escalation_policy: default, roles: {primary: pager}}]
-escalation_policies: [{name: default, steps: [{notify: [{role: primary}], delay: 1h}]}]
+teams:
+  - {name: root, escalation_policy: repeating, roles: {primary: pager}}
+  - {name: storage, owns: ['alertname=~"DiskFull|Outage.*"'], escalation_policy: once, roles: {primary: pager}}
+escalation_policies:
+  - {name: repeating, steps: [{notify: [{role: primary}], delay: 2s}]}
+  - {name: once, steps: [{notify: [{role: primary}], delay: 1h}]}
 """
 ALERTMANAGER_YML = "route: {receiver: none}\nreceivers: [{name: none}]\n"
 
@@ -48,6 +52,20 @@ class TwoSites(Cluster):
     def wait_for_metric(self, node: str, sample: str) -> None:
         wait_for(f"{sample} at {node}", PATIENCE_S, lambda: f"\ntocsin_global_{sample}\n" in self.ask(node, "/metrics")[1], every=0.5)
 
+    def wait_for_pages_under_way(self) -> None:
+        for node in self.globals:
+            self.wait_for_metric(node, "pages_under_way 0")
+
+    def wait_for_control_pages(self, *sites: str) -> None:
+        """Lets a new alert at each site escalate for longer than the 5 seconds after which a node takes over an overdue step."""
+        for site in sites:
+            self.fire(site, f"Control_{site}")
+        wait_for("five steps of each control alert", PATIENCE_S,
+                 lambda: all(len({page["dedup_key"] for page in self.messages(f"Control_{site}")}) >= 5 for site in sites))
+        for site in sites:
+            self.fire(site, f"Control_{site}", firing=False)
+        self.wait_for_pages_under_way()
+
     def give_each_node_one_site(self) -> None:
         self.links["fra1>g2"].cut()
         self.links["ams1>g1"].cut()
@@ -70,18 +88,33 @@ def make_sites(tmp_path: Path) -> Iterator[TwoSites]:
         c.receiver.close()
 
 
-def test_a_silence_reaches_the_node_that_paged_through_its_peer(c: TwoSites) -> None:
+def test_a_silence_or_an_answer_reaches_the_node_that_paged_through_its_peer(c: TwoSites) -> None:
+    names = ("Silenced", "Acknowledged", "Snoozed")  # The root team's policy repeats their pages.
     pager = c.duty_holder("fra1")
-    c.fire("fra1", "DiskFull")
-    wait_for("the page", PATIENCE_S, lambda: c.messages("DiskFull"))
+    peer = next(node for node in c.globals if node != pager)
+    for name in names:
+        c.fire("fra1", name)
+    wait_for("the pages", PATIENCE_S, lambda: all(map(c.messages, names)))
     c.links[f"fra1>{pager}"].cut()
-    matchers = [{"name": "alertname", "value": "DiskFull", "isRegex": False}]
+    matchers = [{"name": "alertname", "value": "Silenced", "isRegex": False}]
     silence = {"matchers": matchers, "startsAt": in_hours(0), "endsAt": in_hours(1), "createdBy": "ann", "comment": "new disk"}
     assert request(c.edge_url("fra1", "e1") + "/api/v2/silences", silence)[0] == 200
-    c.wait_for_incident(pager, "DiskFull", suppressed="silenced")
-    c.fire("fra1", "DiskFull", firing=False)
-    wait_for("the resolved notification", PATIENCE_S, lambda: c.messages("DiskFull", "resolved"))
-    assert len(c.messages("DiskFull")) == 1
+    for name, action, body in (("Acknowledged", "ack", {}), ("Snoozed", "snooze", {"duration": "1h"})):
+        path = f"/api/v1/incidents/{c.wait_for_incident(peer, name)['id']}/{action}"
+        wait_for(f"the {action}", PATIENCE_S, lambda p=path, b=body: c.ask(peer, p, b)[0] in (200, 202), every=0.5)
+    for node in c.globals:
+        c.wait_for_incident(node, "Silenced", suppressed="silenced")
+        c.wait_for_incident(node, "Acknowledged", state="acknowledged")
+        c.wait_for_incident(node, "Snoozed", snoozed_by=USER)
+    # A page that was already sent can still arrive, so count the pages after a later one.
+    c.fire("fra1", "DiskFull")
+    wait_for("a later page", PATIENCE_S, lambda: c.messages("DiskFull"))
+    c.wait_for_pages_under_way()
+    counts = {name: len(c.messages(name)) for name in names}
+    c.wait_for_control_pages("fra1")
+    c.fire("fra1", "Silenced", firing=False)
+    wait_for("the resolved notification", PATIENCE_S, lambda: c.messages("Silenced", "resolved"))
+    assert {name: len(c.messages(name)) for name in names} == counts
 
 
 def test_an_alert_at_the_sites_of_two_paging_nodes_has_no_unmarked_copy(c: TwoSites) -> None:
@@ -94,8 +127,9 @@ def test_an_alert_at_the_sites_of_two_paging_nodes_has_no_unmarked_copy(c: TwoSi
         for node in c.globals:
             path = f"/api/v1/incidents/{c.wait_for_incident(node, name)['id']}"
             wait_for("the alerts of both sites", PATIENCE_S, lambda n=node, p=path: len(c.ask(n, p)[1]["members"]) == 2)
-        pages = wait_for("the page", PATIENCE_S, lambda n=name: c.messages(n))
-        assert all(page["possible_duplicate"] for page in pages)
+        wait_for("the page", PATIENCE_S, lambda n=name: c.messages(n))
+    c.wait_for_control_pages(*c.sites)
+    assert not [page for name in names for page in c.messages(name) if not page["possible_duplicate"]]
 
 
 def test_an_alert_pages_again_after_the_node_that_saw_it_resolve_lost_its_database(c: TwoSites) -> None:
