@@ -285,11 +285,19 @@ static void conn_reply(struct conn *c, const struct http_reply *reply)
     part_sent(c, more);
 }
 
-void http_reply(struct http_server *server, uint64_t id, const struct http_reply *reply)
+/* A closed connection keeps its request during on_close, which may still reply to it. */
+static struct conn *find_open(const struct http_server *server, uint64_t id)
 {
     struct conn *c;
 
     HASH_FIND(hh, server->by_id, &id, sizeof(id), c);
+    return c != NULL && c->state != CONN_DEAD ? c : NULL;
+}
+
+void http_reply(struct http_server *server, uint64_t id, const struct http_reply *reply)
+{
+    struct conn *c = find_open(server, id);
+
     if (c == NULL)
         return;
     assert(c->state != CONN_REPLY);
@@ -300,9 +308,8 @@ void http_reply(struct http_server *server, uint64_t id, const struct http_reply
 
 void http_reply_part(struct http_server *server, uint64_t id, struct str body, bool more)
 {
-    struct conn *c;
+    struct conn *c = find_open(server, id);
 
-    HASH_FIND(hh, server->by_id, &id, sizeof(id), c);
     if (c == NULL)
         return;
     assert(c->state == CONN_REPLY);
@@ -341,9 +348,8 @@ void http_reply_text(struct http_server *server, uint64_t id, int status, struct
 
 void http_abort(struct http_server *server, uint64_t id)
 {
-    struct conn *c;
+    struct conn *c = find_open(server, id);
 
-    HASH_FIND(hh, server->by_id, &id, sizeof(id), c);
     if (c == NULL)
         return;
     conn_request_release(c);

@@ -83,10 +83,12 @@ static void on_request(const struct http_request *req, void *arg)
     }
 }
 
-static void on_close(struct http_server *server UNUSED, uint64_t id, void *arg)
+static void on_close(struct http_server *server, uint64_t id, void *arg)
 {
     struct fixture *f = arg;
 
+    /* An engine runs its timers during this call, and one of them may answer the request. */
+    http_reply_text(server, id, 200, STR("too late"));
     f->closed = id;
     f->closes++;
 }
