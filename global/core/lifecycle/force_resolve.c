@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/force_resolve.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/stale_state.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
@@ -28,12 +29,13 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
 }
 
 /* Returns whether `known` includes the member's current firing, as reported by any edge of its
- * site. */
+ * site. A node that receives the report after the resolve must reach the same result (M7). */
 static bool was_known(const struct member *m, const struct stream_cursors *known,
                       int64_t resolved_wall_ms)
 {
     for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
         if (same->incident == m->incident && member_start_wall_ms(m) <= resolved_wall_ms &&
+            is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms) &&
             stream_cursors_has(known, same->stream->uuid, same->joined.epoch, same->joined.episode))
             return true;
     }

@@ -443,7 +443,7 @@ static struct incident *forced_original(const struct global *g, const struct ded
             (m->s.is_copy || stream_connected(same->stream) ||
              stream_same_edge(same->stream, m->stream)) &&
             same->holds_open && same->incident != NULL && same->incident->forced &&
-            same->s.starts_wall_ms == m->s.starts_wall_ms)
+            is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms))
             return same->incident;
     }
     return NULL;

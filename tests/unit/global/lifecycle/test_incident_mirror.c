@@ -388,6 +388,29 @@ static void an_alert_known_at_a_forced_resolve_stays_resolved(void **state)
     pair_clear(&p);
 }
 
+/* The second edge's report reaches g1 after the forced resolve, and g2 before it. Its start time
+ * differs slightly if the sender omits startsAt, and by more if it comes from another sender. */
+static void nodes_agree_on_a_report_that_races_with_a_forced_resolve(void **state UNUSED)
+{
+    for (int is_other_sender = 0; is_other_sender < 2; is_other_sender++) {
+        int64_t starts_ms = is_other_sender ? MS_PER_MIN : 5;
+        struct pair p;
+
+        pair_init(&p);
+        BOTH(&p, .seq = 1, .starts_ms = 1);
+        deliver_all(&p.a);
+        relay_both_ways(&p);
+        SEND_ALERT(&p.b, fra_e2, UUID_B, .seq = 1, .starts_ms = starts_ms);
+        (void)incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}");
+        SEND_ALERT(&p.a, fra_e2, UUID_B, .seq = 1, .starts_ms = starts_ms);
+        relay_both_ways(&p);
+        assert_int_equal(world_metric(&p.a, "tocsin_global_incidents_open"), is_other_sender);
+        assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), is_other_sender);
+        assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
+        pair_clear(&p);
+    }
+}
+
 /* g1 missed that the alert resolved and fired again. Generation 1 and its ack must not suppress
  * generation 2. */
 static void nodes_converge_on_the_highest_generation(void **state)
@@ -949,6 +972,7 @@ int main(void)
         cmocka_unit_test(comments_are_replicated_to_all_nodes),
         cmocka_unit_test(a_relayed_forced_resolve_keeps_its_coverage),
         cmocka_unit_test(an_alert_known_at_a_forced_resolve_stays_resolved),
+        cmocka_unit_test(nodes_agree_on_a_report_that_races_with_a_forced_resolve),
         cmocka_unit_test(nodes_converge_on_the_highest_generation),
         cmocka_unit_test(a_returning_node_adopts_the_generation_of_its_peers),
         cmocka_unit_test(an_unpaged_incident_does_not_use_up_a_generation),
