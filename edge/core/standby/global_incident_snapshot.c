@@ -521,6 +521,16 @@ struct standby_global_summary standby_global_summary(const struct edge *e, const
     return ret;
 }
 
+bool standby_global_has_incident(const struct standby *s, const char *id, struct str incident)
+{
+    for (const struct snapshot_key *key = keys_of(s->global_state, id); key != NULL;
+         key = key->next) {
+        if (str_eq(key->incident->id, incident) && !key->incident->shared.forced)
+            return true;
+    }
+    return false;
+}
+
 bool standby_global_ack_is_revoked(const struct standby *s, const char *id, struct str ack,
                                    int64_t given_mono_ms)
 {

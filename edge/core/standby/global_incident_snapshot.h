@@ -58,6 +58,8 @@ struct standby_global_summary {
 };
 
 struct standby_global_summary standby_global_summary(const struct edge *e, const char *id);
+/* Returns whether `incident` is an open global incident that has alerts with the standby ID. */
+bool standby_global_has_incident(const struct standby *s, const char *id, struct str incident);
 /* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
 bool standby_global_ack_is_revoked(const struct standby *s, const char *id, struct str ack,
                                    int64_t given_mono_ms);

@@ -99,6 +99,19 @@ struct standby_incident *standby_find(const struct standby *s, struct str id)
     return i;
 }
 
+struct standby_incident *standby_find_by_global_id(const struct standby *s, struct str id,
+                                                   struct now now)
+{
+    struct standby_incident *i;
+
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (standby_is_answerable(i, now) && i->global_id[0] != '\0' &&
+            standby_global_has_incident(s, i->r.id, id))
+            return i;
+    }
+    return NULL;
+}
+
 struct standby_incident *standby_add_incident(struct standby *s, struct str id, struct str title)
 {
     struct standby_incident *i = standby_find(s, id);

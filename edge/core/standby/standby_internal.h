@@ -235,6 +235,10 @@ static inline bool standby_is_answerable(const struct standby_incident *i, struc
 
 /* Returns the incident with this standby ID, or NULL if there is none. */
 struct standby_incident *standby_find(const struct standby *s, struct str id);
+/* Returns the open incident that has alerts of this global incident, or NULL. If it has alerts of
+ * several, an earlier page or view may have shown any of their IDs. */
+struct standby_incident *standby_find_by_global_id(const struct standby *s, struct str id,
+                                                   struct now now);
 
 /* Finds or creates an incident. If there are too many, returns the overflow incident instead. */
 struct standby_incident *standby_add_incident(struct standby *s, struct str id, struct str title);

@@ -22,7 +22,7 @@ static const struct standby_incident *find_linked_incident(const struct standby 
         if (standby_is_answerable(i, now) && (str_eq_c(id, i->r.id) || str_eq_c(id, i->global_id)))
             return i;
     }
-    return NULL;
+    return standby_find_by_global_id(s, id, now);
 }
 
 static void reject(struct standby *s, const struct engine_request *r, int status, const char *why,

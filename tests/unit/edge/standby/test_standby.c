@@ -235,6 +235,21 @@ static void standby_id_stays_valid_beside_a_global_id(void **state UNUSED)
     teardown(&w);
 }
 
+static void global_ids_of_incidents_with_the_same_name_are_valid(void **state UNUSED)
+{
+    char path[] = INCIDENTS "/" INCIDENT;
+    struct world w;
+
+    fire_for_two_teams(&w, 0, true);
+    assert_paged(&w, 70 * MS_PER_S, "sms@0 ");
+    for (const char *first = "0fe"; *first != '\0'; first++) {
+        path[sizeof(INCIDENTS)] = *first;
+        assert_int_equal(request_as(&w, 0, "mia", "GET", path, "")->status,
+                         *first != 'e' ? 200 : 404);
+    }
+    teardown(&w);
+}
+
 static void snooze_replaces_the_ack_of_an_incident_with_the_same_name(void **state UNUSED)
 {
     char id[STANDBY_ID_N + 1] = INCIDENT, path[120];
@@ -575,6 +590,7 @@ int main(void)
         cmocka_unit_test(ack_covers_only_its_incident),
         cmocka_unit_test(ack_outlasts_other_incidents_with_the_same_name),
         cmocka_unit_test(standby_id_stays_valid_beside_a_global_id),
+        cmocka_unit_test(global_ids_of_incidents_with_the_same_name_are_valid),
         cmocka_unit_test(snooze_replaces_the_ack_of_an_incident_with_the_same_name),
         cmocka_unit_test(alert_not_covered_by_an_ack_is_paged_immediately),
         cmocka_unit_test(exhausted_policy_is_not_restarted),
