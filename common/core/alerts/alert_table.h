@@ -69,6 +69,7 @@ struct alert {
     bool leapt : 1;    /* the last put moved endsAt by over ALERT_LEAP_MS, or changed `extended` */
     bool moved : 1;    /* the last put changed the endsAt of a firing alert */
     bool is_later : 1; /* the last put was for a firing that began after the previous one ended */
+    bool began_since : 1; /* the last put had a startsAt after the time of the put before it */
     /* set by the edge if the alert has a database row, possibly an outdated one */
     bool own_row : 1;
     bool logged : 1; /* set by the edge if the alert log has a record of it, possibly outdated */
@@ -84,6 +85,7 @@ struct alert {
     bool posted_resolved : 1; /* The last post resolved it. */
     bool from_peer : 1;       /* The last post went only to a peer. */
     bool missed_posts : 1;    /* The edge has been down or paused since the last post. */
+    bool lost_uplink : 1;     /* The edge has lost all global nodes since the last post. */
     int64_t ends_wall_ms;     /* as posted, or derived from resolve_timeout */
     int64_t updated_wall_ms;  /* when the last post was received */
     /* Expiry time, or TIME_NEVER if the alert is not firing. Set it with alert_blocks_set_end. */

@@ -181,9 +181,11 @@ void forward_restarted_firing(struct edge *e, struct alert *a, int64_t starts_wa
                               struct now now, struct out *out)
 {
     bool is_default = starts_wall_ms == now.wall_ms; /* The post has no startsAt. */
+    /* An evaluator keeps its startsAt for as long as the alert fires. */
+    bool missed_posts = a->missed_posts || (a->lost_uplink && a->has_reports && a->began_since);
 
     if (!a->forwarded || !a->firing || is_same_firing(a->starts_wall_ms, starts_wall_ms) ||
-        (!a->from_peer && ((a->posted && !a->missed_posts) || is_default)))
+        (!a->from_peer && ((a->posted && !missed_posts) || is_default)))
         return;
     a->starts_wall_ms = starts_wall_ms;
     forward_text_changed(e, a, now, out);

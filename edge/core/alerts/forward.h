@@ -75,8 +75,8 @@ int64_t forward_run(struct edge *e, struct now now, struct out *out);
 bool forward_end_overruled(struct edge *e, struct now now);
 /* Forwards the new annotations of an alert that was forwarded as firing. */
 void forward_text_changed(struct edge *e, const struct alert *a, struct now now, struct out *out);
-/* Adopts the start time of the first post after a restart or pause, or for a peer's copy. This edge
- * may have missed that the alert resolved and fired again, and that resolve must not end the new
- * firing. */
+/* Adopts the start time of the first post after a restart, pause or partition, or for a peer's
+ * copy. This edge may have missed that the alert resolved and fired again, and that resolve must
+ * not end the new firing. */
 void forward_restarted_firing(struct edge *e, struct alert *a, int64_t starts_wall_ms,
                               struct now now, struct out *out);

@@ -76,6 +76,7 @@ struct alert_sharing {
     int64_t peers_mono_ms, sweep_mono_ms;
     int64_t replaced_mono_ms; /* When a peer last started with an empty database. */
     bool restored;            /* The copies from the database are tracked. */
+    bool had_uplink;
     uint64_t sent, applied;
 };
 
@@ -149,7 +150,7 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
 
     a->posted = true;
     a->posted_resolved = !a->firing;
-    a->from_peer = a->missed_posts = false;
+    a->from_peer = a->missed_posts = a->lost_uplink = false;
     if (may_be_copy && edge_is_federated(e))
         forward_no_longer_copy(e, a, now, out);
     if (shared != NULL && change == ALERT_REFIRED && shared->change <= s->confirmed_by_all)
@@ -268,6 +269,24 @@ static void restore_copy(const struct spool_row *row, void *e)
         track(edge_modules(e)->alert_sharing, a->fp)->received_mono_ms = edge_started_at(e).mono_ms;
 }
 
+static void mark_lost_uplink(const struct spool_row *row, void *e)
+{
+    struct alert *a = alerts_find(edge_alerts(e), row->fp);
+
+    if (a != NULL)
+        a->lost_uplink = true;
+}
+
+/* If the whole host is isolated, the senders' posts reach only the peers. */
+static void watch_uplink(struct edge *e, struct alert_sharing *s)
+{
+    bool has_uplink = uplink_is_reachable(edge_uplink(e));
+
+    if (s->had_uplink && !has_uplink)
+        spool_each_firing(uplink_spool(edge_uplink(e)), mark_lost_uplink, e);
+    s->had_uplink = has_uplink;
+}
+
 int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)
 {
     struct alert_sharing *s = edge_modules(e)->alert_sharing;
@@ -276,6 +295,8 @@ int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)
     if (!s->restored && edge_is_federated(e))
         spool_each_firing(uplink_spool(edge_uplink(e)), restore_copy, e);
     s->restored = true;
+    if (edge_is_federated(e))
+        watch_uplink(e, s);
     if (s->by_fp == NULL || now.mono_ms < s->sweep_mono_ms)
         return s->by_fp != NULL ? s->sweep_mono_ms : TIME_NEVER;
     HASH_ITER (hh, s->by_fp, shared, next) {
