@@ -105,7 +105,8 @@ struct standby_incident *standby_find_by_global_id(const struct standby *s, stru
     struct standby_incident *i;
 
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (standby_is_answerable(i, now) && i->global_id[0] != '\0' &&
+        /* On standby, an incident without a global ID is newer than the snapshot. */
+        if (standby_is_answerable(i, now) && (!s->on || i->global_id[0] != '\0') &&
             standby_global_has_incident(s, i->r.id, id))
             return i;
     }

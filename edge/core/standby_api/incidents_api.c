@@ -39,7 +39,7 @@ static struct standby_incident *find_by_prefix(const struct standby *s, struct s
             return NULL;
         found = i;
     }
-    return found != NULL ? found : standby_find_by_global_id(s, id, now);
+    return found != NULL || !s->on ? found : standby_find_by_global_id(s, id, now);
 }
 
 /* ---- responses while the edge is not on standby ---- */

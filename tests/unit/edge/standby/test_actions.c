@@ -111,6 +111,34 @@ static void note_is_replicated_to_peers_and_the_global_tier(void **state)
     teardown(&w);
 }
 
+static void link_with_a_global_id_works_before_the_edge_is_on_standby(void **state UNUSED)
+{
+    char mirror[100], key[512];
+    const char *at;
+    struct world w;
+
+    setup(&w, 1, FEDERATION LINKED);
+    fire(&w, "DiskFull", true);
+    run(&w, 2 * MS_PER_S);
+    (void)snprintf(mirror, sizeof(mirror), ",\"next_ms\":60000%s", standby_member());
+    send_mirror(&w, mirror);
+    run(&w, 3 * MS_PER_S);
+    set_partitioned(&w, true);
+    assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
+    at = strstr(w.last_body, INCIDENT "?key=");
+    assert_non_null(at);
+    at += strlen(INCIDENT "?key=");
+    (void)snprintf(key, sizeof(key), "%.*s", (int)strcspn(at, "\""), at);
+    cluster_net_kill(w.net, 0);
+    cluster_net_start(w.net, 0);
+    run(&w, 2 * MS_PER_S);
+    assert_int_equal(request_as(&w, 0, "mia", "POST", INCIDENTS "/" INCIDENT "/ack", "")->status,
+                     503);
+    assert_int_equal(request_with_key(&w, 0, key, "POST", INCIDENT, "/ack")->status, 202);
+    assert_paged(&w, 30 * MS_PER_MIN, "");
+    teardown(&w);
+}
+
 static void link_in_a_page_acknowledges_at_any_edge(void **state)
 {
     char id[STANDBY_ID_N + 1], want[200], key[512];
@@ -320,6 +348,7 @@ int main(void)
         cmocka_unit_test(peers_ignore_an_ack_without_a_valid_signature),
         cmocka_unit_test(note_is_replicated_to_peers_and_the_global_tier),
         cmocka_unit_test(link_in_a_page_acknowledges_at_any_edge),
+        cmocka_unit_test(link_with_a_global_id_works_before_the_edge_is_on_standby),
         cmocka_unit_test(page_to_a_shared_receiver_has_no_link_key),
         cmocka_unit_test(a_full_page_log_still_counts_every_page),
         cmocka_unit_test(a_slow_response_does_not_delay_the_next_step),
