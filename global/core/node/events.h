@@ -121,7 +121,7 @@ struct global_events {
      * or the configuration has changed. */
     void (*on_opt_out)(struct global *g, const struct opt_out *o, bool active, struct out *out);
     /* Applies the acknowledgements from standby before a step is taken. Returns whether they have
-     * changed the incident. */
+     * changed the incident or postponed the step. */
     bool (*standby_acknowledge)(struct global *g, struct incident *i, struct out *out);
 
     /* ---- from preview/ ---- */

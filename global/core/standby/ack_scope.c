@@ -84,15 +84,6 @@ static bool has_backlog(const struct stream *of)
     return is_connected;
 }
 
-bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
-                                const struct standby_report *d, struct arena *a)
-{
-    return d->covered.n > 1 && ack_find(m->incident, str_from(d->r.ack.id)) == NULL &&
-           has_backlog(m->stream) &&
-           !is_member(g, m->incident->team, login_owner(node_config(g), str_from(d->r.ack.by), a),
-                      a);
-}
-
 static const char *objection(const struct global *g, const struct member *m,
                              const struct standby_report *d, struct arena *a)
 {
@@ -116,6 +107,16 @@ static const char *objection(const struct global *g, const struct member *m,
     if (!d->spans_teams && d->team_hash == xxh64(team->name.p, team->name.n, 0))
         return NULL;
     return "the page had alerts of several teams, and no member of this team has acknowledged it";
+}
+
+bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
+                                const struct standby_report *d, struct arena *a)
+{
+    return d->covered.n > 1 && ack_find(m->incident, str_from(d->r.ack.id)) == NULL &&
+           has_backlog(m->stream) &&
+           !is_member(g, m->incident->team, login_owner(node_config(g), str_from(d->r.ack.by), a),
+                      a) &&
+           objection(g, m, d, a) == NULL;
 }
 
 bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,

@@ -18,6 +18,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/effects.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
@@ -463,7 +464,7 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
-static bool apply_reports(struct global *g, struct incident *i, bool is_step_due, struct out *out)
+static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
     struct report_cache cache = {0};
     const struct member *m;
@@ -477,7 +478,7 @@ static bool apply_reports(struct global *g, struct incident *i, bool is_step_due
         standby_timeline_add_notes(g, i, m, d, out);
         if (!fired_before_ack(g, m, d) || is_outdated(m) || may_be_for_previous(g, i, m, d))
             continue;
-        if (!is_step_due && standby_ack_awaits_backlog(g, m, d, out_arena(out)))
+        if (standby_ack_awaits_backlog(g, m, d, out_arena(out)))
             m->stream->site->acks_await_backlog = true;
         else
             changed |= cover_member(g, i, m, d, out);
@@ -485,9 +486,9 @@ static bool apply_reports(struct global *g, struct incident *i, bool is_step_due
     return changed;
 }
 
-static bool acknowledge(struct global *g, struct incident *i, bool is_step_due, struct out *out)
+static bool acknowledge(struct global *g, struct incident *i, struct out *out)
 {
-    if (!apply_reports(g, i, is_step_due, out))
+    if (!apply_reports(g, i, out))
         return false;
     (void)ends_apply_to_acks(i);
     ack_coverage_review(g, i);
@@ -499,9 +500,33 @@ static bool acknowledge(struct global *g, struct incident *i, bool is_step_due, 
     return true;
 }
 
+/* Returns whether every alert that needs a page has an acknowledgement that awaits a backlog. */
+static bool is_undecided(const struct global *g, const struct incident *i, struct arena *a)
+{
+    struct report_cache cache = {0};
+    const struct standby_report *d = NULL;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->covered || member_suppressed(m))
+            continue;
+        d = m->stream->site->acks_await_backlog ? cached_report(&cache, m) : NULL;
+        if (d == NULL || !fired_before_ack(g, m, d) || !standby_ack_awaits_backlog(g, m, d, a))
+            return false;
+    }
+    return d != NULL;
+}
+
 bool standby_acknowledge(struct global *g, struct incident *i, struct out *out)
 {
-    return acknowledge(g, i, true, out);
+    if (acknowledge(g, i, out))
+        return true;
+    if (!is_undecided(g, i, out_arena(out)))
+        return false;
+    /* A page now could break the acknowledgement (I4), and applying it could silence a team (R4).
+     */
+    incident_due(g, i, node_now(g).mono_ms + DUTY_RECHECK_MS);
+    return true;
 }
 
 void standby_apply_acks(struct global *g, struct site *site, struct out *out)
@@ -511,7 +536,7 @@ void standby_apply_acks(struct global *g, struct site *site, struct out *out)
         return;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (!i->resolved && i->system == NULL)
-            (void)acknowledge(g, i, false, out);
+            (void)acknowledge(g, i, out);
     }
 }
 

@@ -39,8 +39,8 @@ struct str standby_describe_open_incidents(const struct global *g, const struct 
 /* Applies the acknowledgements and notes that the edges reported in their journals to the open
  * incidents. Does nothing if `site` has reported no standby records. */
 void standby_apply_acks(struct global *g, struct site *site, struct out *out);
-/* Does the same before a step of one incident, whose alerts may have arrived after the journal. It
- * waits for no backlog (I4). Returns whether the incident's acknowledgements have changed. */
+/* Does the same before a step of one incident, whose alerts may have arrived after the journal.
+ * Returns whether the step must be considered again later. */
 bool standby_acknowledge(struct global *g, struct incident *i, struct out *out);
 /* Applies the acknowledgements that have waited for the stream's backlog, once it is complete. */
 void standby_on_progress(struct global *g, const struct stream *s, struct out *out);

@@ -289,6 +289,30 @@ static void an_ack_applies_even_if_its_edge_has_died(void **state)
     world_clear(&w);
 }
 
+/* The first step is due while the second acknowledged alert is still in the backlog. */
+static void the_teams_of_an_ack_are_counted_after_the_backlog(void **state UNUSED)
+{
+    for (int spans_teams = 0; spans_teams < 2; spans_teams++) {
+        char more[600];
+        struct world w;
+
+        world_init_config(&w, "g1", ONE_NODE_CONFIG);
+        (void)snprintf(more, sizeof(more), ACK("0") ",\"covered\":[\"%016lx\",\"%016lx\"]",
+                       standby_firing_id(1, 1), standby_firing_id(2, 1));
+        assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, more), 200);
+        grant(&w, fra_e1, UUID_A);
+        (void)world_heartbeat(&w, fra_e1, UUID_A, 2, "");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        advance(&w, 3 * MS_PER_S);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2,
+                   .team = spans_teams ? "quiet" : "plat");
+        advance(&w, MS_PER_S);
+        assert_int_equal(incident_acked(world_member(&w, UUID_A, 1)->incident), !spans_teams);
+        assert_int_equal(pages_to(&w, "http://pager/"), spans_teams);
+        world_clear(&w);
+    }
+}
+
 /* Edge e1 has not yet reported that the alert resolved and fired again. */
 static void an_ack_does_not_cover_a_later_firing(void **state)
 {
@@ -870,6 +894,7 @@ int main(void)
         cmocka_unit_test(an_incident_that_began_on_standby_opens_before_its_ack),
         cmocka_unit_test(an_ack_at_the_edge_covers_a_refire_that_the_edge_knew),
         cmocka_unit_test(an_ack_applies_even_if_its_edge_has_died),
+        cmocka_unit_test(the_teams_of_an_ack_are_counted_after_the_backlog),
         cmocka_unit_test(an_ack_does_not_cover_a_later_firing),
         cmocka_unit_test(an_ack_for_an_open_incident_applies_immediately),
         cmocka_unit_test(an_ack_applies_after_the_nodes_clock_was_set_back),
