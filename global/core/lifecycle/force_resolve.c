@@ -34,7 +34,10 @@ static bool was_known(const struct member *m, const struct stream_cursors *known
                       int64_t resolved_wall_ms)
 {
     for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        if (same->incident == m->incident && member_start_wall_ms(m) <= resolved_wall_ms &&
+        /* Without a resolve in between, the episode began with the known report. */
+        const struct member *first = same->holds_open && m->previous_ends_wall_ms == 0 ? same : m;
+
+        if (same->incident == m->incident && member_start_wall_ms(first) <= resolved_wall_ms &&
             is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms) &&
             stream_cursors_has(known, same->stream->uuid, same->joined.epoch, same->joined.episode))
             return true;

@@ -443,8 +443,11 @@ static struct incident *forced_original(const struct global *g, const struct ded
             (m->s.is_copy || stream_connected(same->stream) ||
              stream_same_edge(same->stream, m->stream)) &&
             same->holds_open && same->incident != NULL && same->incident->forced &&
-            is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms))
+            is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms)) {
+            /* M7: a peer may have received this report first, and opened an incident for it. */
+            forced_alerts_add(same->incident, m);
             return same->incident;
+        }
     }
     return NULL;
 }

@@ -411,6 +411,42 @@ static void nodes_agree_on_a_report_that_races_with_a_forced_resolve(void **stat
     }
 }
 
+/* Without startsAt, the start is the sender's endsAt, so each edge's time of arrival counts. */
+static void a_report_without_a_start_time_follows_the_forced_resolve(void **state UNUSED)
+{
+    int64_t now_ms;
+    struct pair p;
+
+    pair_init(&p);
+    now_ms = p.a.now.wall_ms;
+    BOTH(&p, .seq = 1, .starts_ms = now_ms + MS_PER_H, .first_seen_ms = now_ms);
+    (void)incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}");
+    SEND_ALERT(&p.b, fra_e2, UUID_B, .seq = 1, .starts_ms = now_ms + MS_PER_H + 5,
+               .first_seen_ms = now_ms + 5);
+    relay_both_ways(&p);
+    assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 0);
+    pair_clear(&p);
+}
+
+/* At the forced resolve, each node has received the second alert from a different edge. */
+static void nodes_agree_after_crossed_reports_and_a_forced_resolve(void **state UNUSED)
+{
+    struct pair p;
+
+    pair_init(&p);
+    BOTH(&p, .seq = 1);
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2, .starts_ms = 1);
+    SEND_ALERT(&p.b, fra_e2, UUID_B, .seq = 1, .fp = 2, .starts_ms = 5);
+    (void)incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}");
+    relay_both_ways(&p);
+    SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2, .starts_ms = 1);
+    SEND_ALERT(&p.a, fra_e2, UUID_B, .seq = 1, .fp = 2, .starts_ms = 5);
+    relay_both_ways(&p);
+    assert_int_equal(world_metric(&p.a, "tocsin_global_incidents_open"), 0);
+    assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 0);
+    pair_clear(&p);
+}
+
 /* g1 missed that the alert resolved and fired again. Generation 1 and its ack must not suppress
  * generation 2. */
 static void nodes_converge_on_the_highest_generation(void **state)
@@ -973,6 +1009,8 @@ int main(void)
         cmocka_unit_test(a_relayed_forced_resolve_keeps_its_coverage),
         cmocka_unit_test(an_alert_known_at_a_forced_resolve_stays_resolved),
         cmocka_unit_test(nodes_agree_on_a_report_that_races_with_a_forced_resolve),
+        cmocka_unit_test(nodes_agree_after_crossed_reports_and_a_forced_resolve),
+        cmocka_unit_test(a_report_without_a_start_time_follows_the_forced_resolve),
         cmocka_unit_test(nodes_converge_on_the_highest_generation),
         cmocka_unit_test(a_returning_node_adopts_the_generation_of_its_peers),
         cmocka_unit_test(an_unpaged_incident_does_not_use_up_a_generation),
