@@ -87,7 +87,7 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
         !(asks && s->sync_requests == 0))
         return s->resend_mono_ms;
     s->sync_requests += asks;
-    /* The peers have had until the last repetition to answer a request that was signed. */
+    /* Stop waiting for the peers' records when the last signed request is sent. */
     s->lacks_answers &= s->key[0] == '\0' || (asks && s->sync_requests < SEND_TIMES);
     json_begin(&w, &b);
     JSON_PUT(&w, KV("site", federation(e)->site), KV("group", edge_options(e)->group),

@@ -55,7 +55,7 @@ void standby_update_key(struct standby *s, const struct json_view *response, str
     update_flag(&s->may_snooze, "snooze", STR(ROW_SNOOZE), response, out);
     update_flag(&s->message_links, "message_links", STR(ROW_MESSAGE_LINKS), response, out);
     if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key)) {
-        s->lacks_answers = false; /* They can never be verified. */
+        s->lacks_answers = false; /* Without a key, the peers' answers cannot be verified. */
         return;
     }
     if (str_eq_c(key, s->key))

@@ -523,8 +523,7 @@ bool standby_acknowledge(struct global *g, struct incident *i, struct out *out)
         return true;
     if (!is_undecided(g, i, out_arena(out)))
         return false;
-    /* A page now could break the acknowledgement (I4), and applying it could silence a team (R4).
-     */
+    /* Paging could break the acknowledgement (I4), and applying it could silence a team (R4). */
     incident_due(g, i, node_now(g).mono_ms + DUTY_RECHECK_MS);
     return true;
 }
