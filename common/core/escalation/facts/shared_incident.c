@@ -155,6 +155,8 @@ unsigned shared_incident_merge_step(struct shared_incident *s, const struct shar
                           COMPARE(other->at.first_round, s->at.first_round),
                           COMPARE(other->at.to_assignee, s->at.to_assignee),
                           COMPARE(other->at.skips_wait, s->at.skips_wait),
+                          COMPARE(other->at.is_retry, s->at.is_retry),
+                          COMPARE(other->at.is_escalated, s->at.is_escalated),
                           COMPARE(other->at.first_paging_step, s->at.first_paging_step),
                           COMPARE(other->empty_steps, s->empty_steps),
                           COMPARE(other->last_silent_round, s->last_silent_round),
@@ -227,6 +229,7 @@ unsigned shared_incident_merge_progress(struct shared_incident *s,
         (other->new_alerts.rounds == s->new_alerts.rounds &&
          other->new_alerts.wall_ms < s->new_alerts.wall_ms))
         s->new_alerts.wall_ms = other->new_alerts.wall_ms;
+    (void)RAISE(s->new_alerts.earlier_rounds, other->new_alerts.earlier_rounds);
     /* M3: a concurrent step must not extend a forced resolve to further alerts. */
     if (other->forced && !s->forced)
         stream_cursors_clear(&s->notified_known);

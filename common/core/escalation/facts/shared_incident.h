@@ -75,7 +75,10 @@ struct incident_new_alerts {
     FACT unsigned rounds;  /* Number of laps that were started for uncovered alerts. */
     /* When the last lap for uncovered alerts began, by the claiming node's clock. */
     FACT int64_t wall_ms;
-    FACT int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
+    FACT int64_t mono_ms;         /* `wall_ms` converted to this node's monotonic clock. */
+    FACT unsigned earlier_rounds; /* The part of `rounds` from before the spacing started again. */
+    /* When this node last saw a new firing, or 0. It is stored, but not replicated. */
+    FACT int64_t firing_wall_ms;
 };
 
 /* An acknowledgement has ended, so the policy must start again. */

@@ -22,6 +22,10 @@ static const struct json_field lap[] = {
 static const struct json_field new_alerts[] = {
     FIELD("news", new_alerts.rounds),
     FIELD("news_at_ms", new_alerts.wall_ms),
+    FIELD("earlier_news", new_alerts.earlier_rounds, .optional = true),
+};
+static const struct json_field row_only[] = {
+    FIELD("new_firing_at_ms", new_alerts.firing_wall_ms, .optional = true),
 };
 static const struct json_field restart[] = {
     FIELD("restart_lap", restart.lap, .optional = true),
@@ -39,6 +43,8 @@ static const struct json_field position[] = {
     FIELD("to_acker", at.to_acker, .optional = true),
     FIELD("to_assignee", at.to_assignee, .optional = true),
     FIELD("skips_wait", at.skips_wait, .optional = true),
+    FIELD("retry_round", at.is_retry, .optional = true),
+    FIELD("escalated_step", at.is_escalated, .optional = true),
     FIELD("first_step", at.first_paging_step, .optional = true),
 };
 
@@ -145,7 +151,7 @@ void shared_incident_write_mirror(struct json_writer *w, const struct shared_inc
                                   enum brevity brevity)
 {
     JSON_PUT_FIELDS(w, owner, i);
-    if (i->at.lap > 0 || i->at.first_round > 0) {
+    if (i->at.lap > 0 || i->at.first_round > 0 || i->new_alerts.rounds > 0) {
         JSON_PUT_FIELDS(w, lap, i);
         JSON_PUT_FIELDS(w, new_alerts, i);
     }
@@ -184,6 +190,7 @@ void shared_incident_write_row(struct json_writer *w, const struct shared_incide
     if (i->ends.rows.n > 0)
         stream_cursors_write(w, "gap_rows", &i->ends.rows);
     JSON_PUT_FIELDS(w, new_alerts, i);
+    JSON_PUT_FIELDS(w, row_only, i);
     JSON_PUT(w, KV("severity_paged", i->severity_paged));
     JSON_PUT_FIELDS(w, outcome, i);
 }
@@ -251,7 +258,7 @@ static bool read_members(const struct json_view *o, bool is_row, struct shared_i
 
 bool shared_incident_read_row(const struct json_view *o, struct shared_incident *i)
 {
-    return read_members(o, true, i);
+    return read_members(o, true, i) && JSON_GET_FIELDS(o, row_only, i, NULL) >= 0;
 }
 
 bool shared_incident_read_mirror(const struct json_view *o, struct shared_incident *i)
