@@ -150,6 +150,8 @@ static void copy_shared(struct shared_incident *ret, const struct shared_inciden
     *ret = *s;
     ret->team_name = NULL;
     ret->acks = (struct ack_list){0};
+    VEC_EACH (&s->acks.groups, const struct answered_group, group)
+        *VEC_PUSH(&ret->acks.groups) = *group;
     ret->notified_known = ret->ends.rows = (struct stream_cursors){0};
     fact_set_text(&ret->team_name, s->team_name);
     (void)shared_incident_merge(ret, s);

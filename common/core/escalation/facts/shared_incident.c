@@ -29,25 +29,6 @@ struct ack *ack_list_find(const struct ack_list *l, struct str id)
     return NULL;
 }
 
-const struct ack *ack_list_snooze(const struct ack_list *l)
-{
-    const struct ack *snooze = NULL;
-    int64_t newest_wall_ms = INT64_MIN;
-
-    VEC_EACH (l, const struct ack, a) {
-        if (a->revoked)
-            continue;
-        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
-        if (a->snooze_ms > 0 && (snooze == NULL || ack_cmp(a, snooze) > 0))
-            snooze = a;
-    }
-    /* The difference is unsigned so that it cannot overflow. */
-    return snooze != NULL && (uint64_t)newest_wall_ms - (uint64_t)snooze->at_wall_ms <
-                                 (uint64_t)snooze->snooze_ms
-               ? snooze
-               : NULL;
-}
-
 int ack_cmp(const struct ack *a, const struct ack *b)
 {
     return a->at_wall_ms != b->at_wall_ms ? COMPARE(a->at_wall_ms, b->at_wall_ms)
@@ -118,6 +99,7 @@ bool ack_list_merge(struct ack_list *l, const struct ack *other)
         fact_set_text(&a->comment, other->comment);
     changed |= RAISE(a->revoked, other->revoked);
     changed |= RAISE(a->snooze_ms, other->snooze_ms);
+    changed |= RAISE(a->only_extends, other->only_extends);
     changed |= RAISE(a->lap, other->lap);
     changed |= RAISE(a->bounded, other->bounded);
     changed |= RAISE(a->lists_episodes, other->lists_episodes);
@@ -127,6 +109,131 @@ bool ack_list_merge(struct ack_list *l, const struct ack *other)
     VEC_EACH (&other->alerts, const uint64_t, hash)
         changed |= add_alert(a, *hash) && !a->revoked;
     return changed;
+}
+
+/* ---- the snooze of each firing ---- */
+
+/* Only the union of several mirrors can exceed the limit. Its further acks share the last bit. */
+uint64_t ack_bit(const struct ack_list *l, const struct ack *a)
+{
+    _Static_assert(INCIDENT_ACKS_MAX <= 64, "each ack needs a bit");
+    return UINT64_C(1) << min_i64(a - l->v, INCIDENT_ACKS_MAX - 1);
+}
+
+int64_t ack_snooze_end_mono(const struct ack *snooze)
+{
+    return snooze->at_mono_ms + snooze->snooze_ms;
+}
+
+static int64_t snooze_end_wall(const struct ack *snooze)
+{
+    return min_i64(snooze->at_wall_ms, INT64_MAX - snooze->snooze_ms) + snooze->snooze_ms;
+}
+
+static bool is_active_in(const struct ack_list *l, uint64_t acks, const struct ack *a)
+{
+    return !a->revoked && (acks & ack_bit(l, a)) != 0;
+}
+
+/* Returns the newest snooze that replaces the earlier ones, or NULL. */
+static const struct ack *replacing_snooze(const struct ack_list *l, uint64_t acks)
+{
+    const struct ack *ret = NULL;
+
+    VEC_EACH (l, const struct ack, a) {
+        if (!is_active_in(l, acks, a) || a->snooze_ms <= 0 || a->only_extends)
+            continue;
+        if (ret == NULL || ack_cmp(a, ret) > 0)
+            ret = a;
+    }
+    return ret;
+}
+
+static bool ends_later(const struct ack *a, const struct ack *b)
+{
+    int order = COMPARE(snooze_end_wall(a), snooze_end_wall(b));
+
+    return (order != 0 ? order : ack_cmp(a, b)) > 0;
+}
+
+const struct ack *ack_list_snooze_of(const struct ack_list *l, uint64_t acks)
+{
+    const struct ack *first = replacing_snooze(l, acks), *ret = first;
+    int64_t newest_wall_ms = INT64_MIN;
+
+    VEC_EACH (l, const struct ack, a) {
+        if (!is_active_in(l, acks, a) || (first != NULL && ack_cmp(a, first) < 0))
+            continue;
+        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
+        if (a->snooze_ms > 0 && (ret == NULL || ends_later(a, ret)))
+            ret = a;
+    }
+    /* An acknowledgement after the end of the snooze replaces it. */
+    return ret != NULL && newest_wall_ms < snooze_end_wall(ret) ? ret : NULL;
+}
+
+const struct ack *ack_list_snooze(const struct ack_list *l)
+{
+    return ack_list_snooze_of(l, ACKS_ALL);
+}
+
+const struct ack *ack_list_next_snooze(const struct ack_list *l)
+{
+    const struct ack *ret = NULL;
+
+    if (!ack_list_covers_unsuppressed(l))
+        return ack_list_snooze(l);
+    VEC_EACH (&l->groups, const struct answered_group, group) {
+        const struct ack *a =
+            group->by.is_suppressed ? NULL : ack_list_snooze_of(l, group->by.acks);
+
+        if (a != NULL && (ret == NULL || ends_later(ret, a)))
+            ret = a;
+    }
+    return ret;
+}
+
+bool ack_list_snoozes_all(const struct ack_list *l)
+{
+    VEC_EACH (&l->groups, const struct answered_group, group) {
+        if (!group->by.is_suppressed && ack_list_snooze_of(l, group->by.acks) == NULL)
+            return false;
+    }
+    return ack_list_next_snooze(l) != NULL;
+}
+
+bool ack_list_has_snooze(const struct ack_list *l)
+{
+    VEC_EACH (l, const struct ack, a) {
+        if (!a->revoked && a->snooze_ms > 0)
+            return true;
+    }
+    return false;
+}
+
+bool ack_list_covers_unsuppressed(const struct ack_list *l)
+{
+    VEC_EACH (&l->groups, const struct answered_group, group) {
+        if (!group->by.is_suppressed)
+            return true;
+    }
+    return false;
+}
+
+void ack_list_count_firing(struct ack_list *l, struct firing_answers by, int change)
+{
+    for (size_t n = 0; n < l->groups.n; n++) {
+        struct answered_group *group = &l->groups.v[n];
+
+        if (group->by.acks != by.acks || group->by.is_suppressed != by.is_suppressed)
+            continue;
+        group->firings += (size_t)change;
+        if (group->firings == 0)
+            VEC_REMOVE(&l->groups, n);
+        return;
+    }
+    if (by.acks != 0 && change > 0)
+        *VEC_PUSH(&l->groups) = (struct answered_group){.by = by, .firings = 1};
 }
 
 /* ---- the owner and the step ---- */
@@ -262,6 +369,7 @@ void shared_incident_clear(struct shared_incident *s)
 {
     VEC_EACH (&s->acks, struct ack, a)
         ack_clear(a);
+    VEC_CLEAR(&s->acks.groups);
     VEC_CLEAR(&s->acks);
     stream_cursors_clear(&s->notified_known);
     stream_cursors_clear(&s->ends.rows);

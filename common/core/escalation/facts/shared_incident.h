@@ -33,6 +33,8 @@ struct ack {
     int64_t at_mono_ms; /* Estimate of at_wall_ms on this node's monotonic clock. */
     /* Duration of a snooze, counted from the time of the ack, or 0 for a plain ack. */
     int64_t snooze_ms;
+    /* M3: the snooze covered an unanswered firing, so it does not shorten earlier snoozes. */
+    bool only_extends;
     bool revoked;
     bool outlived; /* The incident has resolved and reopened since the ack was given. */
     bool lapsed;   /* In addition, the resolved notification was due before it reopened. */
@@ -52,8 +54,27 @@ struct ack {
     } alerts;
 };
 
+/* A set of the acks in one list is a mask of ack_bit. It is valid until an ack is removed. */
+#define ACKS_ALL UINT64_MAX
+
+/* The answers that cover a firing alert. They determine when the alert pages again. */
+struct firing_answers {
+    uint64_t acks; /* 0 if the alert is unanswered or is not firing. */
+    bool is_suppressed;
+};
+
+struct answered_group {
+    struct firing_answers by;
+    size_t firings;
+};
+
 struct ack_list {
     FACT_LIST(FACT struct ack);
+    /* The covered firing alerts, which each node derives. Without them, all acks end together. */
+    struct {
+        struct answered_group *v;
+        size_t n, cap;
+    } groups;
 };
 
 struct incident_owner {
@@ -159,8 +180,22 @@ int ack_cmp(const struct ack *a, const struct ack *b);
 /* Returns the newest ack, or NULL. A revoked ack counts only if no active ack is left. */
 const struct ack *ack_list_last(const struct ack_list *l);
 FACT struct ack *ack_list_find(const struct ack_list *l, struct str id);
-/* Returns the snooze that determines when the acknowledgements end, or NULL. That is the newest
- * active snooze, unless an acknowledgement was given after its end. */
+uint64_t ack_bit(const struct ack_list *l, const struct ack *a);
+/* M3: returns the snooze that applies to a firing that `acks` cover, or NULL if it is not snoozed.
+ * The snooze may have passed its end. */
+const struct ack *ack_list_snooze_of(const struct ack_list *l, uint64_t acks);
+/* Returns the snooze that applies to a firing that all acks cover, or NULL. */
 const struct ack *ack_list_snooze(const struct ack_list *l);
+/* Returns the snooze that ends first among those of the unsuppressed firings, or NULL. If the acks
+ * cover no such firing, it returns ack_list_snooze. */
+const struct ack *ack_list_next_snooze(const struct ack_list *l);
+/* Returns whether all of those firings are snoozed. */
+bool ack_list_snoozes_all(const struct ack_list *l);
+/* Returns whether any active ack is a snooze. */
+bool ack_list_has_snooze(const struct ack_list *l);
+bool ack_list_covers_unsuppressed(const struct ack_list *l);
+/* Adds a firing alert to the groups if `change` is 1, or removes it if `change` is -1. */
+void ack_list_count_firing(struct ack_list *l, struct firing_answers by, int change);
+int64_t ack_snooze_end_mono(const struct ack *snooze);
 bool ack_lists_alert(const struct ack *a, uint64_t hash);
 void ack_clear(struct ack *a);

@@ -77,18 +77,27 @@ static const struct json_field ack_fields[] = {
 static const struct json_field answer_fields[] = {
     JSON_FIELD(struct ack, "message_at_ms", message_wall_ms, .optional = true),
     JSON_FIELD(struct ack, "gaps", gaps, .optional = true),
+    JSON_FIELD(struct ack, "only_extends", only_extends, .optional = true),
 };
 
 /* ---- writing ---- */
 
-/* Returns whether another active ack covers everything that `a` covers. The coverage of `a` is then
- * treated as redundant, because acks are normally revoked together. */
+/* Returns whether `b` takes the place of `a` for the firings that both cover. */
+static bool replaces(const struct ack *b, const struct ack *a)
+{
+    if (a->snooze_ms > 0)
+        return b->snooze_ms > 0 && !b->only_extends && ack_cmp(b, a) > 0;
+    return b->snooze_ms == 0 && ack_cmp(b, a) > 0;
+}
+
+/* Returns whether another active ack replaces `a` for all its firings. The coverage of `a` is then
+ * treated as redundant, because such acks are normally revoked together. */
 static bool is_covered_by_other_ack(const struct shared_incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (b != a && !b->revoked && b->bounded &&
-            stream_cursors_has_all(&b->firings.rows, &a->firings.rows) &&
-            (b > a || !stream_cursors_has_all(&a->firings.rows, &b->firings.rows)))
+        if (b->revoked || !b->bounded || !replaces(b, a))
+            continue;
+        if (stream_cursors_has_all(&b->firings.rows, &a->firings.rows))
             return true;
     }
     return false;
