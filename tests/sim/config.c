@@ -11,7 +11,7 @@
 static const char alertmanager_yml[] =
     "global: {resolve_timeout: 5m}\n"
     "route: {receiver: team, group_by: [alertname], group_wait: 10s, group_interval: %s,\n"
-    "        repeat_interval: 1h}\n"
+    "        repeat_interval: 1h" STR_FMT "}\n"
     "receivers:\n"
     "- {name: team, webhook_configs: [{url: 'http://dc-%s/hook'}]}\n"
     "- {name: sms, webhook_configs: [{url: 'http://sms-%s/page'}]}\n";
@@ -183,18 +183,20 @@ struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
 {
     struct config_report am, fed;
     struct edge_config *c = NULL;
-    struct buf a, f;
+    struct buf a, f, routes CLEARED = BUF_EMPTY;
     struct str fed_text;
 
     if (s->o.verdicts)
         return config_routes(s);
     buf_init(&a, 0);
     buf_init(&f, 0);
+    if (s->o.setup != NULL && s->o.setup->add_routes_yml != NULL)
+        s->o.setup->add_routes_yml(&routes, s);
     buf_add_fmt(&a, alertmanager_yml,
                 s->o.setup != NULL && s->o.setup->group_interval != NULL
                     ? s->o.setup->group_interval
                     : "1m",
-                n->site, n->site);
+                STR_ARG(buf_str(&routes)), n->site, n->site);
     if (s->o.setup != NULL && s->o.setup->add_alertmanager_yml != NULL)
         s->o.setup->add_alertmanager_yml(&a, s);
     if (inhibitions_enabled(s))

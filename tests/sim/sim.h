@@ -156,6 +156,8 @@ struct sim_setup {
     void (*add_standby_yml)(struct buf *b, const struct sim *s);
     /* Adds top-level settings to alertmanager.yml. May be NULL. */
     void (*add_alertmanager_yml)(struct buf *b, const struct sim *s);
+    /* Adds settings to the root route in flow style, each after a comma. May be NULL. */
+    void (*add_routes_yml)(struct buf *b, const struct sim *s);
     /* Returns the error of the node's wall clock. May be NULL. */
     int64_t (*wall_offset_ms)(const struct sim *s, const struct sim_node *n);
     /* Receives each request to a receiver. */

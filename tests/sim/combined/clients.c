@@ -84,16 +84,20 @@ static void add_alert(struct buf *b, const struct sim *s, struct origin o)
 {
     const struct event *declared = &world_of(s)->incidents[o.incident].declared;
     const struct posted_alert *a = posted(s, o);
+    int incident = declared->joins != 0 ? declared->joins : o.incident;
+    int kind = HAS(declared->symptoms, o.alert) ? KIND_SYMPTOM : declared->kind;
 
     buf_add_fmt(b,
                 "%s{\"action\":\"%s\",\"labels\":{\"alertname\":\"P%d\",\"severity\":\"critical\","
                 "\"team\":\"%s\",\"kind\":\"%s\",\"problem\":\"%d\",\"id\":\"P%d.%d",
                 declared->once ? "" : "[", a->firing ? "trigger" : "resolve",
-                declared->twin != 0 ? declared->twin : o.incident, team_names[declared->team],
-                kind_names[declared->kind], o.incident, o.incident, o.alert);
+                declared->twin != 0 ? declared->twin : incident, team_names[declared->team],
+                kind_names[kind], o.incident, o.incident, o.alert);
     if (declared->churn)
         buf_add_fmt(b, ".%d", a->starts);
-    buf_add_fmt(b, "\"},\"annotations\":{\"summary\":\"(%d)\"},", o.incident);
+    if (HAS(declared->muted | declared->inactive, o.alert))
+        buf_add_fmt(b, "\",\"route\":\"%s", HAS(declared->muted, o.alert) ? "muted" : "inactive");
+    buf_add_fmt(b, "\"},\"annotations\":{\"summary\":\"(%d)\"},", incident);
     if (declared->pair)
         buf_add_fmt(b, "\"generatorURL\":\"http://prometheus-%d:9090/graph\",", o.replica);
     add_time(b, "startsAt", a->starts);
@@ -305,7 +309,7 @@ static void answer(struct sim *s, struct event e)
     struct world *w = world_of(s);
     const struct message *m = NULL;
     const char *url;
-    char text[160];
+    char text[160], body[32] = "{}";
     int node;
 
     VEC_EACH (&w->record.messages, const struct message, o) {
@@ -319,6 +323,7 @@ static void answer(struct sim *s, struct event e)
         return;
     e = (struct event){.verb = ANSWER,
                        .by = m->to,
+                       .span = e.span,
                        .nodes = ONE(node),
                        .by_call = m->method == BY_CALL,
                        .message = (size_t)(m - w->record.messages.v)};
@@ -334,11 +339,14 @@ static void answer(struct sim *s, struct event e)
         return;
     }
     /* This is the request of the view that a link such as http://g1/#/digests/ID?key=KEY opens. */
-    (void)snprintf(text, sizeof(text), "%s/api/v1/" STR_FMT "/ack", node < G1 ? "/act" : "",
-                   STR_ARG(text_between(str_from(url), STR("#/"), STR("?"))));
+    (void)snprintf(text, sizeof(text), "%s/api/v1/" STR_FMT "/%s", node < G1 ? "/act" : "",
+                   STR_ARG(text_between(str_from(url), STR("#/"), STR("?"))),
+                   e.span > 0 ? "snooze" : "ack");
+    if (e.span > 0)
+        (void)snprintf(body, sizeof(body), "{\"duration\":\"%ds\"}", e.span);
     if (strchr(url, '?') != NULL)
         track(record_event(s, e),
-              net_web(s, w->index[node], "POST", text, strchr(url, '?') + 1, "{}", NULL),
+              net_web(s, w->index[node], "POST", text, strchr(url, '?') + 1, body, NULL),
               on_response);
 }
 
@@ -351,7 +359,14 @@ static void silence(struct sim *s, struct event e)
         buf_add_fmt(&b, "{\"matchers\":[{\"name\":\"problem\",\"value\":\"%d\"", e.incident);
     else
         buf_add_fmt(&b, "{\"matchers\":[{\"name\":\"team\",\"value\":\"%s\"", team_names[e.team]);
-    buf_add_str(&b, STR(",\"isRegex\":false}],\"createdBy\":\"a\",\"comment\":\"b\","));
+    buf_add_str(&b, STR(",\"isRegex\":false}"));
+    if (e.alerts != 0) {
+        buf_add_str(&b, STR(",{\"name\":\"id\",\"isRegex\":true,\"value\":\"P[0-9]+[.]["));
+        EACH_IN (e.alerts, alert)
+            buf_add_fmt(&b, "%u", alert);
+        buf_add_str(&b, STR("].*\"}"));
+    }
+    buf_add_str(&b, STR("],\"createdBy\":\"a\",\"comment\":\"b\","));
     add_time(&b, "startsAt", e.t);
     buf_add_char(&b, ',');
     add_time(&b, "endsAt", e.t + e.span);

@@ -8,6 +8,7 @@
 
 extern const char *const team_names[TEAMS], *const kind_names[KINDS],
                                                 *const feature_names[FEATURES];
+extern const char *const alert_names[ALERTS];
 
 /* command.c: Runs `sim --oracle`, and returns its exit status. */
 int oracle_command(int argc, char **argv);
@@ -37,8 +38,11 @@ void timeline_release(struct record *r);
 void timeline_shrink(struct record *timeline, const struct failure *failure,
                      int (*still_fails)(const struct record *, void *), void *arg);
 
-/* play.c: Runs the timeline on the real engines, and judges the record. */
+/* play.c */
 enum detail { SHOW_NOTHING, SHOW_MESSAGES, SHOW_LOGS };
+/* Runs the timeline on the real engines. The caller releases the returned record. */
+struct record timeline_play(const struct record *timeline, enum detail detail);
+/* Plays the timeline, and judges the record. */
 void timeline_judge(const struct record *timeline, enum detail detail, struct verdict *ret);
 
 /* An alert as one replica sees it. */
@@ -101,6 +105,7 @@ void client_act(struct sim *s, const struct event *planned);
 /* files.c */
 void files_add_global(struct buf *b, const struct sim *s);
 void files_add_alertmanager(struct buf *b, const struct sim *s);
+void files_add_routes(struct buf *b, const struct sim *s);
 void files_add_federation(struct buf *b, const struct sim *s);
 
 /* providers.c */

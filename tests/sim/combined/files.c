@@ -142,8 +142,29 @@ void files_add_global(struct buf *b, const struct sim *s)
 
 void files_add_alertmanager(struct buf *b, const struct sim *s)
 {
-    if (world_of(s)->record.org.edge_inhibition)
+    const struct organization *org = &world_of(s)->record.org;
+
+    if (org->edge_inhibition)
         buf_add_str(b, str_from(inhibition_yml));
+    if (org->mute_ends == 0)
+        return;
+    buf_add_fmt(b,
+                "time_intervals:\n"
+                "- name: inside\n"
+                "  time_intervals: [{times: [{start_time: '00:%02d', end_time: '00:%02d'}]}]\n"
+                "- name: outside\n"
+                "  time_intervals: [{times: [{start_time: '00:%02d', end_time: '24:00'}",
+                org->mute_begins / 60, org->mute_ends / 60, org->mute_ends / 60);
+    if (org->mute_begins > 0)
+        buf_add_fmt(b, ", {start_time: '00:00', end_time: '00:%02d'}", org->mute_begins / 60);
+    buf_add_str(b, STR("]}]\n"));
+}
+
+void files_add_routes(struct buf *b, const struct sim *s)
+{
+    if (world_of(s)->record.org.mute_ends > 0)
+        buf_add_str(b, STR(", routes: [{matchers: [route=muted], mute_time_intervals: [inside]}, "
+                           "{matchers: [route=inactive], active_time_intervals: [outside]}]"));
 }
 
 /* A reload does not change the edges' files, so a removed user stays in the standby steps. */

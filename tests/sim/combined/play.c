@@ -6,6 +6,8 @@
 /* Faults begin on the second, and everything else follows after this time. */
 #define AFTER_FAULTS_MS 10
 #define CONGESTION_MAX_MS (20 * MS_PER_S)
+/* The monotonic time at which a node starts after a reboot. */
+#define BOOT_MS (5 * MS_PER_S)
 
 unsigned running(const struct sim *s, unsigned nodes)
 {
@@ -52,7 +54,8 @@ static void reload(struct sim *s, const struct event *e)
     w->removed |= e->verb == REMOVE_USER ? ONE(e->user) : 0;
     w->has_low_noise |= e->verb == LOWER_URGENCY;
     w->has_moved_web |= e->verb == MOVE_WEB;
-    (void)record_event(s, *e);
+    if (e->verb != RELOAD)
+        (void)record_event(s, *e);
     config_make(s);
     EACH_IN (w->record.org.nodes, node)
         sim_schedule_for(s, s->now, on_configure, &s->nodes[w->index[node]]);
@@ -88,6 +91,8 @@ static void on_repair(struct sim *s, struct sim_event *at)
         struct sim_node *n = &s->nodes[world_of(s)->index[node]];
 
         node_crash(s, n); /* The node may not have finished its shutdown. */
+        if (e->reboot)
+            n->mono_offset_ms = BOOT_MS - s->now;
         node_start(s, n);
     }
 }
@@ -148,7 +153,7 @@ static void on_event(struct sim *s, struct sim_event *at)
         client_post(s, e);
     else if (e->verb <= OVERRIDE)
         client_act(s, e);
-    else if (e->verb <= MOVE_WEB)
+    else if (e->verb <= RELOAD)
         reload(s, e);
     else
         inject(s, *e);
@@ -160,17 +165,18 @@ static int64_t wall_offset_ms(const struct sim *s, const struct sim_node *n)
 
     EACH_IN (org->ahead | org->behind, node) {
         if (strcmp(node_names[node], n->id) == 0)
-            return (HAS(org->ahead, node) ? org->skew : -org->skew) * MS_PER_S;
+            return (HAS(org->ahead, node) ? 1 : -1) * (org->skew * MS_PER_S + org->skew_ms);
     }
     return 0;
 }
 
-void timeline_judge(const struct record *timeline, enum detail detail, struct verdict *ret)
+struct record timeline_play(const struct record *timeline, enum detail detail)
 {
     static const struct sim_setup setup = {.group_interval = "10s",
                                            .add_global_yml = files_add_global,
                                            .add_standby_yml = files_add_federation,
                                            .add_alertmanager_yml = files_add_alertmanager,
+                                           .add_routes_yml = files_add_routes,
                                            .wall_offset_ms = wall_offset_ms,
                                            .receive = provider_receive};
     unsigned nodes = timeline->org.nodes;
@@ -194,14 +200,21 @@ void timeline_judge(const struct record *timeline, enum detail detail, struct ve
             e;
     sim_run_until(s, timeline->end * MS_PER_S);
     assert(!s->stuck);
-    memset(ret, 0, sizeof(*ret));
-    named_judge(&w.record, ret);
-    safety_net_judge(&w.record, ret);
-    if (!timeline->skips_oracle)
-        oracle_judge(&w.record, ret);
     sim_free(s);
     VEC_EACH (&w.answer_urls, char *, url)
         free(*url);
     VEC_CLEAR(&w.answer_urls);
-    timeline_release(&w.record);
+    return w.record;
+}
+
+void timeline_judge(const struct record *timeline, enum detail detail, struct verdict *ret)
+{
+    struct record record = timeline_play(timeline, detail);
+
+    memset(ret, 0, sizeof(*ret));
+    named_judge(&record, ret);
+    safety_net_judge(&record, ret);
+    if (!timeline->skips_oracle)
+        oracle_judge(&record, ret);
+    timeline_release(&record);
 }

@@ -82,6 +82,15 @@ static void add_alarm(struct message *m, struct str title)
     m->has_other_alarm |= nodes == 0;
 }
 
+/* A page lists its suppressed alerts, but names them only if it does not count them separately. */
+static bool is_named(struct json_object *item, struct json_object *alert)
+{
+    if (json_object_get_boolean(json_object_object_get(alert, "suppressed")) &&
+        json_object_get_int(json_object_object_get(item, "suppressed_alerts")) > 0)
+        return false;
+    return str_eq_c(text_at(alert, "status"), "firing");
+}
+
 /* Reads the member `tocsin` of a webhook, or one incident of its digest. */
 static void parse_item(struct message *m, struct json_object *item, struct json_object *alerts)
 {
@@ -101,7 +110,7 @@ static void parse_item(struct message *m, struct json_object *item, struct json_
     if (alerts != NULL) {
         JSON_EACH (alerts, it)
             incidents |= ONE(add_incident(m, text_at(json_object_object_get(it.o, "labels"), "id"),
-                                          str_eq_c(text_at(it.o, "status"), "firing")));
+                                          is_named(item, it.o)));
     }
     if (incidents <= ONE(0))
         incidents = ONE(add_incident(m, text_at(item, "title"), false));
@@ -205,8 +214,11 @@ static void trace(const struct sim *s, const struct message *m)
         return;
     printf("#    %d %s sends %s a %s%s %s", m->t, node_names[m->node], user_names[m->to],
            methods[m->method], m->is_digest ? " digest" : "", m->is_page ? "for" : "that resolves");
-    EACH_IN (m->incidents, i)
+    EACH_IN (m->incidents, i) {
         printf(" %u", i);
+        EACH_IN (world_of(s)->record.org.show_alerts ? m->alerts[i] : 0, alert)
+            printf(" %s", alert_names[alert]);
+    }
     EACH_IN (m->alarms, node)
         printf(" alarm:%.*s", node < G1 ? 4 : 2, node_names[node]);
     EACH_IN (m->missing_edges, edge)

@@ -101,7 +101,7 @@ static void simplify_organization(struct search *s)
         else
             memset((char *)&org + settings[i - ARRAY_SIZE(nodes)], 0, sizeof(int));
         org.standby_delay = org.standby_user != NOBODY ? org.standby_delay : 0;
-        if (org.skew == 0)
+        if (org.skew == 0 && org.skew_ms == 0)
             org.ahead = org.behind = 0;
         try_organization(s, org);
     }

@@ -5,7 +5,7 @@
 const char *const team_names[TEAMS] = {"", "db", "net", "root", "web"};
 const char *const kind_names[KINDS] = {"plain", "low",     "noisy",      "office",
                                        "cause", "symptom", "low-symptom"};
-static const char *const alert_names[ALERTS] = {"ams1-a", "ams1-b", "fra1-a", "fra1-b"};
+const char *const alert_names[ALERTS] = {"ams1-a", "ams1-b", "fra1-a", "fra1-b"};
 static const char *const replica_names[REPLICAS] = {"a", "b"};
 static const char *const verb_names[VERBS] = {"declare",       "fire",          "resolve",
                                               "miss_scrape",   "lose_target",   "restart_replica",
@@ -14,10 +14,10 @@ static const char *const verb_names[VERBS] = {"declare",       "fire",          
                                               "responder",     "force_resolve", "create",
                                               "look",          "silence",       "override",
                                               "set_primary",   "remove_user",   "lower_urgency",
-                                              "move_web",      "kill",          "stop",
-                                              "freeze",        "wipe",          "cut",
-                                              "congest",       "provider_down", "provider_slow",
-                                              "provider_mute", "unreachable"};
+                                              "move_web",      "reload",        "kill",
+                                              "stop",          "freeze",        "wipe",
+                                              "cut",           "congest",       "provider_down",
+                                              "provider_slow", "provider_mute", "unreachable"};
 
 /* An int or unsigned member. Its value is below `limit`, and is a number, a name or a set of
  * names. */
@@ -41,6 +41,10 @@ static const struct setting event_settings[] = {
     {"for", OF_EVENT(span), NEVER},
     {"kind", OF_EVENT(kind), KINDS, kind_names},
     {"twin", OF_EVENT(twin), INCIDENTS},
+    {"joins", OF_EVENT(joins), INCIDENTS},
+    {"symptoms", OF_EVENT(symptoms), ALERTS, alert_names, true},
+    {"muted", OF_EVENT(muted), ALERTS, alert_names, true},
+    {"inactive", OF_EVENT(inactive), ALERTS, alert_names, true},
     {"once", OF_EVENT(once), 2},
     {"pair", OF_EVENT(pair), 2},
     {"lag", OF_EVENT(lag), NEVER},
@@ -48,6 +52,7 @@ static const struct setting event_settings[] = {
     {"replicas", OF_EVENT(replicas), REPLICAS, replica_names, true},
     {"direct", OF_EVENT(direct), 2},
     {"call", OF_EVENT(by_call), 2},
+    {"reboot", OF_EVENT(reboot), 2},
     {0},
 };
 
@@ -72,6 +77,10 @@ static const struct setting org_settings[] = {
     {"ahead", OF_ORG(ahead), NODES, node_names, true},
     {"behind", OF_ORG(behind), NODES, node_names, true},
     {"skew", OF_ORG(skew), 60},
+    {"skew_ms", OF_ORG(skew_ms), NEVER},
+    {"mute_begins", OF_ORG(mute_begins), RUN_MAX_S},
+    {"mute_ends", OF_ORG(mute_ends), RUN_MAX_S + 1},
+    {"show_alerts", OF_ORG(show_alerts), 2},
     {0},
 };
 
@@ -152,6 +161,10 @@ static const char *find_problem(const struct record *r)
         return "a delay is missing";
     if (org->handoff % 60 != 0 || org->support_begins % 60 != 0)
         return "handoff and support_begins must be multiples of 60";
+    if (org->mute_begins % 60 != 0 || org->mute_ends % 60 != 0)
+        return "mute_begins and mute_ends must be multiples of 60";
+    if (org->mute_begins > 0 && org->mute_ends <= org->mute_begins)
+        return "mute_ends must be after mute_begins";
     VEC_EACH (&r->events, const struct event, e) {
         declared |= e->verb == DECLARE ? ONE(e->incident) : 0;
         if (e->verb == FIRE && (e->t == 0 || !HAS(declared, e->incident) || e->alerts == 0))

@@ -85,6 +85,9 @@ struct organization {
         edge_inhibition;    /* 1 if the inhibition rule is at the edges instead of in global.yml. */
     unsigned ahead, behind; /* The nodes whose clocks are wrong by `skew` seconds. */
     int skew;
+    int skew_ms;                /* Is added to `skew`. */
+    int mute_begins, mute_ends; /* When the time intervals suppress their alerts. */
+    unsigned show_alerts;       /* 1 if the trace lists the alerts that each page names. */
 };
 
 enum verb {
@@ -97,7 +100,8 @@ enum verb {
     MISS_SCRAPE,
     LOSE_TARGET,
     RESTART_REPLICA,
-    /* Users. ANSWER acknowledges a message through its link, or with a key press during a call. */
+    /* Users. ANSWER acknowledges a message through its link, or with a key press during a call.
+     * With a duration, it snoozes through the link. */
     ACK,
     ANSWER,
     SNOOZE,
@@ -115,6 +119,7 @@ enum verb {
     REMOVE_USER,
     LOWER_URGENCY,
     MOVE_WEB,
+    RELOAD, /* It changes nothing, so it is not recorded. */
     /* Faults of nodes and links. WIPE kills a node and empties its data directory. */
     KILL,
     STOP,
@@ -145,6 +150,9 @@ struct event {
     /* For DECLARE. Twins belong to different teams, but both have the alertname of incident `twin`.
      */
     int kind, twin;
+    int joins; /* The alerts are further hosts of this incident, which needs the same team. */
+    /* The alerts that have KIND_SYMPTOM, a mute time interval, and an active time interval. */
+    unsigned symptoms, muted, inactive;
     unsigned once;
     unsigned
         pair; /* 1 if two replicas send the alerts. The second evaluates `lag` seconds later. */
@@ -154,6 +162,7 @@ struct event {
     unsigned
         direct; /* 1 if the user takes the ID from a page, instead of listing the open incidents. */
     unsigned replicas; /* The Prometheus replicas that post, or that are affected. */
+    unsigned reboot;   /* For KILL and STOP, 1 if the monotonic clock starts again. */
 
     /* The remaining members are results. After the run, `nodes` has the nodes that were asked. */
     enum response response;
