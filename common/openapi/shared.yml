@@ -982,6 +982,10 @@ components:
               endsAt: {<<: *time, description: "For a firing alert, the value is `0001-01-01T00:00:00Z`."}
               generatorURL: *text
               fingerprint: *text
+              suppressed: {type: boolean, description: "In a page, true if the alert is silenced, inhibited or muted. Otherwise absent."}
+              expired:
+                type: boolean
+                description: In an incident's `resolved` event, true if the sender only stopped reporting the alert. Otherwise absent.
         notification_reason:
           <<: *text
           description: >-
@@ -1053,6 +1057,12 @@ components:
         by: {<<: *text, description: "The user whose action caused the notification, if any."}
         comment: {<<: *text, description: "The comment of that user, if any."}
         detail: {<<: *text, description: "The label values that distinguish the incident from others with the same title, if any."}
+        suppressed_alerts:
+          <<: *integer
+          description: >-
+            The number of suppressed alerts that are firing besides those that caused the notification, if any. A page lists them last,
+            and a `resolved` event omits them.
+        expired_alerts: {<<: *integer, description: "The number of alerts that resolved only because their sender stopped reporting them, if any."}
         urgency: {type: string, enum: [low], description: Absent for high urgency.}
         digest:
           type: object
@@ -1069,7 +1079,7 @@ components:
                 type: object
                 properties:
                   {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text,
-                   affected_sites: *texts}
+                   affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer}
     WebhookEvent:
       type: string
       description: >-

@@ -272,6 +272,8 @@ static void put_alert(struct json_writer *w, const struct notice_alert *a)
     put_time(w, "startsAt", a->starts_wall_ms);
     put_time(w, "endsAt", a->ends_wall_ms);
     JSON_PUT(w, KV("generatorURL", a->generator_url), KV_HEX("fingerprint", a->fp));
+    json_put_flag(w, "suppressed", a->suppressed);
+    json_put_flag(w, "expired", a->expired);
     json_close_object(w);
 }
 
@@ -281,6 +283,14 @@ static void put_sites(struct json_writer *w, const struct notice_page *p)
     for (size_t i = 0; i < p->affected_sites_n; i++)
         json_add_str(w, p->affected_sites[i]);
     json_close_array(w);
+}
+
+static void put_alert_counts(struct json_writer *w, const struct notice_page *p)
+{
+    if (p->suppressed_alerts > 0)
+        JSON_PUT(w, KV("suppressed_alerts", p->suppressed_alerts));
+    if (p->expired_alerts > 0)
+        JSON_PUT(w, KV("expired_alerts", p->expired_alerts));
 }
 
 static void put_digest(struct json_writer *w, const struct notice_digest *d)
@@ -303,6 +313,7 @@ static void put_digest(struct json_writer *w, const struct notice_digest *d)
                  KV("dedup_key", p->dedup_key));
         json_put_nonempty(w, "detail", p->detail);
         put_sites(w, p);
+        put_alert_counts(w, p);
         json_close_object(w);
     }
     json_close_array(w);
@@ -326,6 +337,7 @@ static void put_page(struct json_writer *w, const struct notice_page *p)
     json_put_nonempty(w, "comment", p->comment);
     json_put_nonempty(w, "key", p->key);
     json_put_nonempty(w, "detail", p->detail);
+    put_alert_counts(w, p);
     if (p->low_urgency)
         json_put_str(w, "urgency", STR("low"));
     if (p->digest != NULL)

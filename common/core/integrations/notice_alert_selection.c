@@ -113,6 +113,29 @@ const struct notice *notice_abridged(const struct notice *n, size_t alerts_n, si
     ret->alerts = v;
     ret->alerts_n = alerts_n;
     ret->order = NULL;
+    ret->suppressed_n = 0;
     ret->truncated_alerts += n->alerts_n - alerts_n;
+    return ret;
+}
+
+const struct notice *notice_with_suppressed(const struct notice *n, struct arena *a)
+{
+    if (n->page == NULL || n->page->suppressed_alerts == 0 || n->page->event == NOTICE_RESOLVED)
+        return n;
+    size_t all = n->alerts_n + n->suppressed_n;
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, all);
+    struct notice *ret = ARENA_NEW(a, struct notice);
+
+    for (size_t i = 0; i < all; i++)
+        v[i] = i < n->alerts_n ? n->alerts[i] : n->suppressed[i - n->alerts_n];
+    *ret = *n;
+    ret->alerts = v;
+    ret->alerts_n = all;
+    ret->order = NULL;
+    ret->truncated_alerts += n->page->suppressed_alerts - n->suppressed_n;
+    if (n->suppressed_n > 0) {
+        ret->common_labels = notice_common_labels(v, all, a);
+        ret->common_annotations = notice_common_annotations(v, all, a);
+    }
     return ret;
 }

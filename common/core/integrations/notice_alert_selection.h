@@ -16,3 +16,6 @@ const bool *notice_chosen(const struct notice *n, size_t alerts_n, struct arena 
  * The status and the common labels still describe all alerts. */
 const struct notice *notice_abridged(const struct notice *n, size_t alerts_n, size_t text_max,
                                      struct arena *a);
+/* Returns the notice with its suppressed alerts after the others, unless it is a resolved
+ * notification. Suppressed alerts that the notice does not list count as truncated. */
+const struct notice *notice_with_suppressed(const struct notice *n, struct arena *a);

@@ -26,15 +26,18 @@ static_assert(ARRAY_SIZE(fields) <= PAGE_FIELDS_MAX, "PAGE_FIELDS_MAX is too sma
 size_t page_fields(const struct notice *n, struct page_field *ret)
 {
     const struct notice_page *p = n->page;
-    size_t found = 0;
+    size_t found = 0, sites_n;
 
-    for (size_t i = 0; p != NULL && i < ARRAY_SIZE(fields); i++) {
+    if (p == NULL)
+        return 0;
+    (void)notice_shown_sites(p, &sites_n);
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
         if ((p->digest != NULL && !fields[i].in_digest) ||
             (fields[i].firing && p->event != NOTICE_PAGE) ||
             (fields[i].resolved && p->ended_wall_ms <= p->opened_wall_ms))
             continue;
         ret[found] = fields[i].field;
-        if (fields[i].sites && p->affected_sites_n <= TITLE_SITES)
+        if (fields[i].sites && sites_n <= TITLE_SITES)
             ret[found].brief = false;
         found++;
     }

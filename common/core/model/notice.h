@@ -10,6 +10,9 @@ struct notice_alert {
     int64_t starts_wall_ms;
     int64_t ends_wall_ms; /* WALL_ABSENT while the alert is firing. */
     bool resolved;
+    /* These flags are set only in pages and their follow-ups. */
+    bool suppressed; /* The alert is firing, and is silenced, inhibited or muted. */
+    bool expired;    /* The alert is resolved only because its sender stopped reporting it. */
     struct str generator_url;
     uint64_t fp;
 };
@@ -60,6 +63,12 @@ struct notice_page {
     uint64_t generation;
     const struct str *affected_sites;
     size_t affected_sites_n;
+    /* The sites that people see, most important first. If there are none, they see all sites. */
+    const struct str *shown_sites;
+    size_t shown_sites_n;
+    size_t suppressed_alerts; /* Number of suppressed alerts that notice.alerts omits (M9). */
+    /* Number of alerts that have only expired (M1). A digest has one alert for each incident. */
+    size_t expired_alerts;
     struct str team; /* Team that owns the incident. */
     unsigned phase, round, step;
     unsigned first_round; /* Round at which the current pass through the policy started. */
@@ -103,6 +112,9 @@ struct notice {
      * ones. If NULL, firing alerts come before resolved alerts. */
     const size_t *order;
     size_t truncated_alerts;
+    /* The first of page->suppressed_alerts. Only the default webhook payload lists them. */
+    const struct notice_alert *suppressed;
+    size_t suppressed_n;
     bool resolved; /* True if all alerts are resolved, including truncated ones. */
     struct str external_url;
     struct str reason; /* Value of notification_reason. */
@@ -117,6 +129,13 @@ const char *notice_event_name(enum notice_event event);
 
 /* Returns the title that people see, such as "DiskFull (db)". It may be `title` itself. */
 struct str notice_full_title(struct arena *a, struct str title, struct str detail);
+
+/* Returns the sites that people see. */
+static inline const struct str *notice_shown_sites(const struct notice_page *p, size_t *ret_n)
+{
+    *ret_n = p->shown_sites_n > 0 ? p->shown_sites_n : p->affected_sites_n;
+    return p->shown_sites_n > 0 ? p->shown_sites : p->affected_sites;
+}
 
 static inline const char *notice_urgency_name(bool low_urgency)
 {

@@ -87,27 +87,42 @@ static struct str duplicate_cause(const struct digest_entry *v, size_t n)
     return cause;
 }
 
+/* Sorts the sites and removes duplicates. Returns how many remain. */
+static size_t sort_sites(struct str *sites, size_t n)
+{
+    size_t kept = 0;
+
+    qsort(sites, n, sizeof(*sites), order_by_str);
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 || !str_eq(sites[i], sites[kept - 1]))
+            sites[kept++] = sites[i];
+    }
+    return kept;
+}
+
 static void set_sites(struct notice_page *p, const struct digest_entry *v, size_t n,
                       struct arena *a)
 {
-    struct str *sites;
-    size_t all = 0;
+    size_t all = 0, affected_n = 0, shown_n = 0;
 
     for (size_t i = 0; i < n; i++)
         all += v[i].page->affected_sites_n;
-    sites = ARENA_ARRAY(a, struct str, all + 1);
-    all = 0;
+    struct str *affected = ARENA_ARRAY(a, struct str, all + 1);
+    struct str *shown = ARENA_ARRAY(a, struct str, all + 1);
+
     for (size_t i = 0; i < n; i++) {
+        size_t sites_n;
+        const struct str *sites = notice_shown_sites(v[i].page, &sites_n);
+
         for (size_t k = 0; k < v[i].page->affected_sites_n; k++)
-            sites[all++] = v[i].page->affected_sites[k];
+            affected[affected_n++] = v[i].page->affected_sites[k];
+        for (size_t k = 0; k < sites_n; k++)
+            shown[shown_n++] = sites[k];
     }
-    qsort(sites, all, sizeof(*sites), order_by_str);
-    p->affected_sites = sites;
-    p->affected_sites_n = 0;
-    for (size_t i = 0; i < all; i++) {
-        if (i == 0 || !str_eq(sites[i], sites[p->affected_sites_n - 1]))
-            sites[p->affected_sites_n++] = sites[i];
-    }
+    p->affected_sites = affected;
+    p->affected_sites_n = sort_sites(affected, affected_n);
+    p->shown_sites = shown;
+    p->shown_sites_n = sort_sites(shown, shown_n);
 }
 
 /* A digest of different follow-ups reports the event that needs the most attention. */
@@ -159,8 +174,10 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n,
     id = digest_id_text(d->id, a);
     sha256_hex(id.p, id.n, key);
     *p = *v[0].page;
+    p->suppressed_alerts = p->expired_alerts = 0;
     for (size_t i = 0; i < d->count; i++) {
         d->counts[v[i].page->event]++;
+        p->expired_alerts += v[i].page->expired_alerts > 0;
         if (i < DIGEST_LISTED_MAX)
             listed[d->listed_n++] = v[i].page;
         if (!str_eq(p->team, v[i].page->team))
@@ -194,6 +211,7 @@ static struct notice_alert alert_of(const struct digest_entry *e, struct arena *
                                  .starts_wall_ms = e->page->opened_wall_ms,
                                  .ends_wall_ms = resolved ? e->page->ended_wall_ms : WALL_ABSENT,
                                  .resolved = resolved,
+                                 .expired = e->page->expired_alerts > 0,
                                  .fp = labels_fingerprint(labels)};
 }
 

@@ -54,17 +54,20 @@ static struct tv page_time(struct arena *a, const struct notice_page *p, int64_t
 static struct tv incident_value(struct arena *a, const struct notice_page *p)
 {
     static const struct notice_page none;
-    struct tv *f = ARENA_ARRAY(a, struct tv, 16), *sites;
+    struct tv *f = ARENA_ARRAY(a, struct tv, 18), *sites;
+    const struct str *shown;
+    size_t sites_n;
     bool any = p != NULL;
 
     p = any ? p : &none;
-    sites = ARENA_ARRAY(a, struct tv, p->affected_sites_n);
-    for (size_t i = 0; i < p->affected_sites_n; i++)
-        sites[i] = tv_str(p->affected_sites[i]);
+    shown = notice_shown_sites(p, &sites_n);
+    sites = ARENA_ARRAY(a, struct tv, sites_n);
+    for (size_t i = 0; i < sites_n; i++)
+        sites[i] = tv_str(shown[i]);
     f[0] = tv_str(p->incident);
     f[1] = tv_str(p->title);
     f[2] = tv_str(ack_link_quick(a, p->url, p->url_may_be_older));
-    f[3] = tv_list(TVT_STRINGS, sites, p->affected_sites_n);
+    f[3] = tv_list(TVT_STRINGS, sites, sites_n);
     f[4] = tv_str(p->team);
     f[5] = tv_str(p->severity);
     f[6] = page_time(a, p, p->opened_wall_ms);
@@ -77,6 +80,8 @@ static struct tv incident_value(struct arena *a, const struct notice_page *p)
     f[13] = tv_int(p->phase);
     f[14] = tv_str(p->detail);
     f[15] = tv_str(any ? str_from(notice_urgency_name(p->low_urgency)) : STR_EMPTY);
+    f[16] = tv_int((int64_t)p->suppressed_alerts);
+    f[17] = tv_int((int64_t)p->expired_alerts);
     return (struct tv){.type = TVT_INCIDENT, .fields = f};
 }
 

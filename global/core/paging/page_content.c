@@ -8,6 +8,7 @@
 #include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
@@ -21,67 +22,6 @@
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
-
-#define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
-
-/* Returns whether the member should be omitted because another edge of its site reports the same
- * alert. A firing member is preferred to a resolved one. If both have the same state, the member of
- * the earlier stream is preferred. */
-static bool is_duplicate_member(const struct incident *i, const struct member *m)
-{
-    bool firing = m->holds_open, before = true;
-
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        before = before && same != m;
-        if (same != m && same->incident == i && (firing == same->holds_open ? before : !firing))
-            return true;
-    }
-    return false;
-}
-
-/* Appends alerts to `v`, which has `n` entries, and returns the new count. If `new_alerts` is true,
- * it adds only the alerts that no acknowledgement covers. Otherwise it adds only the other
- * alerts. */
-static size_t add_alerts(const struct incident *i, bool include_resolved, bool new_alerts,
-                         struct arena *a, struct notice_alert *v, size_t n, size_t *ret_truncated)
-{
-    struct member *m;
-
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        bool firing = m->holds_open;
-
-        if (m->new_alerts != new_alerts || (!firing && !include_resolved) ||
-            is_duplicate_member(i, m))
-            continue;
-        if (n == PAGE_ALERTS_MAX) {
-            (*ret_truncated)++;
-            continue;
-        }
-        v[n++] = (struct notice_alert){.labels = labels_copy(a, m->s.labels),
-                                       .annotations = labels_copy(a, m->s.annotations),
-                                       .starts_wall_ms = m->s.starts_wall_ms,
-                                       .ends_wall_ms = firing ? WALL_ABSENT : m->s.ends_wall_ms,
-                                       .resolved = !firing,
-                                       .generator_url = arena_str(a, m->s.generator_url),
-                                       .fp = m->fp};
-    }
-    return n;
-}
-
-/* Lists the incident's alerts, including resolved ones if `include_resolved` is true. New alerts
- * come first, because they are the reason why a user who has acknowledged is paged again. All data
- * is copied, because members can change while the page is in flight. */
-static size_t notice_alerts(const struct incident *i, bool include_resolved, struct arena *a,
-                            struct notice_alert **ret, size_t *ret_truncated)
-{
-    size_t n = 0;
-
-    *ret_truncated = 0;
-    *ret = ARENA_ARRAY(a, struct notice_alert, PAGE_ALERTS_MAX);
-    if (i->new_alerts.n > 0)
-        n = add_alerts(i, include_resolved, true, a, *ret, n, ret_truncated);
-    return add_alerts(i, include_resolved, false, a, *ret, n, ret_truncated);
-}
 
 /* Builds the only alert of an incident without members, because receivers expect at least one. A
  * system incident has its own alert. Any other incident gets a placeholder, for example after its
@@ -120,7 +60,6 @@ static struct notice_page *incident_details(const struct global *g, const struct
         sites[k] = arena_str(a, str_from(i->sites.v[k]));
     *ret = (struct notice_page){
         .incident = arena_str(a, incident_id(i)),
-        .title = arena_str(a, str_from(i->title)),
         .detail = incident_detail(i, a),
         .low_urgency = incident_is_low_urgency(g, i),
         .opened_wall_ms = i->opened_wall_ms,
@@ -134,6 +73,20 @@ static struct notice_page *incident_details(const struct global *g, const struct
         .ack_url =
             arena_fmt(a, "%s/api/v1/incidents/%s/ack", node_context(g)->external_url, i->id)};
     return ret;
+}
+
+/* Completes the details with those that depend on the message's alerts. */
+static struct message_subject add_subject(const struct incident *i, struct notice_page *page,
+                                          struct arena *a)
+{
+    struct message_subject s = message_subject_of(i, page->event, a);
+
+    page->title = s.title;
+    page->shown_sites = s.sites;
+    page->shown_sites_n = s.sites_n;
+    page->suppressed_alerts = s.suppressed.total;
+    page->expired_alerts = s.expired_n;
+    return s;
 }
 
 struct str display_zone_name(const struct global *g, const struct person *to)
@@ -177,9 +130,9 @@ static const struct notice *build_notice(const struct global *g, const struct in
 {
     struct label *group = ARENA_ARRAY(a, struct label, 1);
     struct notice *n = ARENA_NEW(a, struct notice);
-    bool include_resolved = page->event == NOTICE_RESOLVED;
+    const struct message_subject subject = add_subject(i, page, a);
     const struct ack *snooze = page->event == NOTICE_ACKNOWLEDGED ? ack_current_snooze(i) : NULL;
-    struct notice_alert *alerts;
+    struct notice_alert *alerts = listed_members_copy(&subject.named, a);
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
 
@@ -195,14 +148,17 @@ static const struct notice *build_notice(const struct global *g, const struct in
                          .external_url = str_from(node_context(g)->external_url),
                          .reason = page->reason,
                          .resolved = notice_event_closes(page->event),
+                         .alerts_n = subject.named.n,
+                         .truncated_alerts = subject.named.total - subject.named.n,
+                         .suppressed = listed_members_copy(&subject.suppressed, a),
+                         .suppressed_n = subject.suppressed.n,
                          .page = page};
-    n->alerts_n = notice_alerts(i, include_resolved, a, &alerts, &n->truncated_alerts);
     if (n->alerts_n == 0) {
         alerts = only_alert(i, page, a);
         n->alerts_n = 1;
     }
     n->alerts = alerts;
-    group[0] = (struct label){STR("alertname"), arena_str(a, str_from(i->title))};
+    group[0] = (struct label){STR("alertname"), page->title};
     n->group_labels = (struct labels){group, 1};
     n->group_key = arena_fmt(a, "%s/%lu", i->dedup_key, i->generation);
     n->common_labels = notice_common_labels(alerts, n->alerts_n, a);
@@ -214,6 +170,9 @@ static const struct notice *build_notice(const struct global *g, const struct in
  * internally as "responder:K", but sees "given:K" because they own the incident. */
 static struct str displayed_reason(const struct page *p, struct arena *a)
 {
+    /* M2: the number only gives a step's extra page its own key. */
+    if (p->reason.kind == REASON_STEP)
+        return arena_fmt(a, "step%s", p->reason.text + p->reason.redial_at);
     VEC_EACH (&p->incident->actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED) && request_has_page(d, &p->reason))
             return arena_fmt(a, "given:%u%s", d->n, p->reason.text + p->reason.redial_at);
@@ -239,8 +198,10 @@ static bool is_caused_by(const struct page *p, const struct incident_action *d)
         return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
     if (reason_is(&p->reason, REASON_URGENCY))
         return d->urgent && d->at.lap + 1 == p->at.lap;
-    return reason_is(&p->reason, REASON_STEP) && action_is(d, ACTION_ESCALATED) &&
-           is_step_after_action(&p->at, d);
+    if (!reason_is(&p->reason, REASON_STEP) || p->reason.number > 0 ||
+        !action_is(d, ACTION_ESCALATED))
+        return false;
+    return p->at.is_escalated || is_step_after_action(&p->at, d);
 }
 
 const struct incident_action *page_request(const struct page *p)
@@ -361,10 +322,11 @@ const struct notice *followup_notice(const struct global *g, const struct incide
 
 /* ---- digests ---- */
 
-static struct digest_entry entry_of(const struct incident *i, struct notice_page *page)
+static struct digest_entry entry_of(const struct incident *i, struct notice_page *page,
+                                    struct arena *a)
 {
-    const struct member *m =
-        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
+    const struct message_subject subject = add_subject(i, page, a);
+    const struct member *m = subject.named.n > 0 ? subject.named.v[0] : TAILQ_FIRST(&i->members);
     struct digest_entry ret = {.page = page, .rank = severity_of(page->severity)};
 
     if (i->system != NULL) {
@@ -378,7 +340,7 @@ static struct digest_entry entry_of(const struct incident *i, struct notice_page
 
 struct digest_entry page_digest_entry(const struct global *g, const struct page *p, struct arena *a)
 {
-    struct digest_entry ret = entry_of(p->incident, page_details(g, p, a));
+    struct digest_entry ret = entry_of(p->incident, page_details(g, p, a), a);
 
     /* A request from a person must not get lost among the incidents that are only counted. */
     if (p->reason.kind == REASON_REQUEST || system_alert_is_manual(p->incident->system))
@@ -390,7 +352,7 @@ struct digest_entry followup_digest_entry(const struct global *g, const struct i
                                           const struct sent_page *to, enum notice_event event,
                                           const char *cause, struct arena *a)
 {
-    struct digest_entry ret = entry_of(i, followup_details(g, i, to, event, cause, a));
+    struct digest_entry ret = entry_of(i, followup_details(g, i, to, event, cause, a), a);
 
     if (event == NOTICE_REOPENED)
         ret.rank += SEVERITY_CRITICAL;
@@ -407,7 +369,8 @@ const struct notice *digest_for_target(const struct global *g, struct digest_ent
                                      .external_url = str_from(node_context(g)->external_url)};
     struct notice_page *page;
     const struct notice *ret = digest_notice(
-        v, n, opener != NULL ? incident_details(g, opener, a) : NULL, &recipient, &page, a);
+        v, n, opener != NULL ? entry_of(opener, incident_details(g, opener, a), a).page : NULL,
+        &recipient, &page, a);
 
     set_time_zone(g, person, page, a);
     if (page->event != NOTICE_PAGE) {

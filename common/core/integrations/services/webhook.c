@@ -2,6 +2,7 @@
  * described in docs/reference/webhook.md. */
 #include "common/base/text/time_text.h"
 #include "common/core/integrations/message_helpers.h"
+#include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/template/template.h"
 
@@ -78,7 +79,10 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
         if (r < 0)
             r = err_wrap(err, "failed to render custom payload");
     } else {
-        message_put_data(&w, &cut, cut.alerts_n, call->env->route_labels, "4");
+        const struct notice all = message_limit_alerts(
+            notice_with_suppressed(call->notice, call->arena), c->max_alerts, call->arena);
+
+        message_put_data(&w, &all, all.alerts_n, call->env->route_labels, "4");
     }
     if (r == 0)
         r = message_body(&b, call->arena, &body, err);

@@ -19,13 +19,15 @@
         "{{ with index .Digest.Incidents 0 }}, including " NAME "{{ end }}" \
     "{{ else }}{{ $separator := \": \" }}{{ .Digest.Count }} incident updates" \
         COUNT("Reopened", "firing again") COUNT("Resolved", "resolved") \
+        "{{ with .Incident.Expired }} ({{ . }} no longer reported){{ end }}" \
         COUNT("Acknowledged", "acknowledged") COUNT("Reassigned", "reassigned") \
     "{{ end }}"
 
 /* Says what has happened to the incident, or why the page is more than a step of its policy. */
 #define REMARK \
     "{{ $why := reReplaceAll \":.*\" \"\" .Reason }}" \
-    "{{ if eq $why \"acknowledged\" \"resolved\" \"reassigned\" }}: {{ $why }}" \
+    "{{ if and .Expired (eq $why \"resolved\") (not .By) }}: its sender stopped reporting" \
+    "{{ else if eq $why \"acknowledged\" \"resolved\" \"reassigned\" }}: {{ $why }}" \
         "{{ with .By }} by " TRUNCATED(".", "20") "{{ end }}" \
     "{{ else if eq $why \"fires_again\" \"firing_again\" }}: firing again" \
     "{{ else if eq $why \"responder\" }}: help requested" \
@@ -35,7 +37,7 @@
 
 #define TEXT \
     "{{ range $n, $incident := .Digest.Incidents }}{{ if lt $n 5 }}" \
-        "- " NAME AT_SITES("") REMARK "\n" \
+        "- " NAME AT_SITES("") REMARK "{{ with .Suppressed }} (and {{ . }} suppressed){{ end }}\n" \
     "{{ end }}{{ end }}" \
     "{{ if gt .Digest.Count 5 }}and {{ .AlertsBeyond 5 }} more\n{{ end }}" \
     "{{ with .Digest.Earlier }}Still unacknowledged: " NAME "\n{{ end }}"

@@ -67,6 +67,14 @@
     "{{ if eq .PossibleDuplicate \"site_silent\" }}" \
         "{{ $sentence = trimSpace (printf \"The site is unreachable. %s\" $sentence) }}{{ end }}"
 
+/* M1: an alert that has only expired is no proof of a recovery. */
+#define ALL_EXPIRED "and .Incident.Expired (ge .Incident.Expired (len .Alerts))"
+#define EXPIRED \
+    "The sender stopped reporting {{ if not (" ALL_EXPIRED ") }}{{ .Incident.Expired }} of these " \
+    "alerts{{ else if gt .Incident.Expired 1 }}these alerts{{ else }}this alert{{ end }}, so the " \
+    "problem may persist."
+#define SUPPRESSED "{{ . }} other alert{{ if gt . 1 }}s are{{ else }} is{{ end }} firing but suppressed."
+
 #define BY "{{ with .Incident.By }} by " TRUNCATED(".", "10") "{{ end }}: "
 
 #define TITLE \
@@ -76,7 +84,8 @@
     "{{ else if eq .Status \"replaced\" }}Replaced by a new page: " \
     "{{ else if ne .Status \"firing\" }}" \
         "{{ if eq $why \"fires_again\" }}Firing again: " \
-        "{{ else if .Incident.By }}Resolved" BY "{{ else }}Resolved: {{ end }}" \
+        "{{ else if .Incident.By }}Resolved" BY \
+        "{{ else if " ALL_EXPIRED " }}No longer reported: {{ else }}Resolved: {{ end }}" \
     "{{ else if $again }}" \
         "{{ with .Incident.Team }}" TRUNCATED(".", "12") ", {{ end }}{{ $again }}: " \
     "{{ else }}{{ $room = 30 }}" \
@@ -136,6 +145,12 @@
         "{{ $at = printf \"%s at %s\" $at . }}" \
     "{{ end }}{{ end }}"
 
+/* Sets $at for the only alert that is not suppressed, whose labels are all common labels. */
+#define LONE_IDENTITY(alert) \
+    "{{ $at := or " alert ".Labels.instance (join \" \" (" alert ".Labels.Remove " \
+    "(stringSlice \"alertname\" \"service\" \"severity\" \"site\" \"team\")).Values) }}"
+#define AT "{{ with $at }} ({{ .@e }}){{ end }}"
+
 /* The alert summaries of a page. add_in_style replaces "@l" with the style's line separator,
  * "@e" with the pipeline that escapes user-supplied text, and "@u" with UNREACHABLE unless the
  * style is spoken. */
@@ -158,12 +173,15 @@ static const char summaries[] =
             "{{ $said := or " ALERT_SUMMARY("$alert") " }}"
             "{{ if not $said }}{{ " LABELS("$alert") "@e }}"
             "{{ else }}{{ $said@e }}"
-                "{{ if gt (len $.Alerts) 1 }}" ALERT_IDENTITY("$alert") "{{ with $at }} ({{ .@e }}){{ end }}{{ end }}"
+                "{{ if gt (len $.Alerts) 1 }}" ALERT_IDENTITY("$alert") AT
+                "{{ else if $.Incident.Suppressed }}" LONE_IDENTITY("$alert") AT "{{ end }}"
             "{{ end }}"
         "{{ end }}{{ end }}"
         "{{ with .AlertsBeyond $most }}@land {{ . }} more alert{{ if gt . 1 }}s{{ end }}{{ end }}"
     "{{ end }}"
+    "{{ if .Incident.Expired }}@l" EXPIRED "{{ end }}"
     "{{ with $sentence }}@l{{ . }}{{ end }}"
+    "{{ with .Incident.Suppressed }}@l" SUPPRESSED "{{ end }}"
     "{{ end }}";
 
 /* Pipelines that escape text for Slack (https://docs.slack.dev/messaging/formatting-message-text)

@@ -1,0 +1,196 @@
+#include "global/core/firings/message_subject.h"
+
+#include "common/base/text/time_text.h"
+#include "common/core/model/forward_wait.h"
+#include "global/core/incident/grouping.h"
+#include "global/core/incident/incident.h"
+#include "global/core/sites/reported_alerts.h"
+
+/* The order of the alerts and sites in a message. */
+enum rank {
+    RANK_UNANSWERED,
+    RANK_ANSWERED,
+    RANK_EXPIRED,
+    RANK_RESOLVED,
+    RANK_RESOLVED_SUPPRESSED,
+    RANK_SUPPRESSED,
+    RANKS
+};
+
+/* M9: a wait for group_wait is no suppression. */
+static bool is_suppressed(const struct member *m)
+{
+    return m->silenced || (member_suppressed(m) && !str_eq_c(m->s.suppressed, FORWARD_WAIT_CAUSE));
+}
+
+/* M1: returns whether the alert has timed out, and its sender has resolved it at no edge. */
+static bool has_only_expired(const struct member *m)
+{
+    bool timed_out = false;
+
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+        if (same->s.firing || (same != m && same->s.ends_wall_ms < m->s.starts_wall_ms))
+            continue;
+        if (str_eq_c(same->s.reason, "explicit"))
+            return false;
+        timed_out |= str_eq_c(same->s.reason, "timeout");
+    }
+    return timed_out;
+}
+
+static enum rank rank_of(const struct member *m)
+{
+    if (m->holds_open)
+        return is_suppressed(m) ? RANK_SUPPRESSED : m->covered ? RANK_ANSWERED : RANK_UNANSWERED;
+    if (m->silenced || m->s.suppressed_until_wall_ms > 0)
+        return RANK_RESOLVED_SUPPRESSED;
+    return has_only_expired(m) ? RANK_EXPIRED : RANK_RESOLVED;
+}
+
+/* Of two reports of an alert, a message prefers the firing one, and then the one that it lists
+ * first. */
+static int compare_reports(const struct member *a, const struct member *b)
+{
+    if (a->holds_open != b->holds_open)
+        return a->holds_open ? -1 : 1;
+    return (int)rank_of(a) - (int)rank_of(b);
+}
+
+/* Returns whether the report of another edge replaces `m`. The earlier stream wins a tie. */
+static bool is_duplicate(const struct member *m)
+{
+    bool is_earlier = true;
+
+    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+        is_earlier = is_earlier && same != m;
+        if (same == m || same->incident != m->incident)
+            continue;
+        int order = compare_reports(same, m);
+
+        if (order < 0 || (order == 0 && is_earlier))
+            return true;
+    }
+    return false;
+}
+
+static void add_member(struct listed_members *l, const struct member *m)
+{
+    if (l->n < PAGE_ALERTS_MAX)
+        l->v[l->n++] = m;
+    l->total++;
+}
+
+static void add_members(struct listed_members *l, const struct listed_members *more)
+{
+    for (size_t k = 0; k < more->n; k++)
+        add_member(l, more->v[k]);
+    l->total += more->total - more->n;
+}
+
+static int compare_site(const void *name, const void *entry)
+{
+    return strcmp(name, *(char *const *)entry);
+}
+
+/* `ranks` has one entry for each site of the incident, with a bit for each rank of its alerts. */
+static void rank_site(const struct incident *i, const struct member *m, enum rank rank,
+                      unsigned *ranks)
+{
+    if (i->sites.n == 0)
+        return;
+    char **site =
+        bsearch(m->stream->site->name, i->sites.v, i->sites.n, sizeof(char *), compare_site);
+
+    if (site != NULL)
+        ranks[site - i->sites.v] |= BIT(rank);
+}
+
+/* A site without members has had alerts that have since resolved. */
+static enum rank first_rank(unsigned ranks)
+{
+    return ranks != 0 ? (enum rank)__builtin_ctz(ranks) : RANK_RESOLVED;
+}
+
+static void list_sites(struct message_subject *s, const struct incident *i, const unsigned *ranks,
+                       struct arena *a)
+{
+    struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+
+    for (enum rank rank = 0; rank < RANKS && (rank <= RANK_RESOLVED || s->sites_n == 0); rank++) {
+        for (size_t k = 0; k < i->sites.n; k++) {
+            if (first_rank(ranks[k]) == rank)
+                sites[s->sites_n++] = arena_str(a, str_from(i->sites.v[k]));
+        }
+    }
+    s->sites = sites;
+}
+
+/* If a rule groups alerts of different names, the incident may be named after a suppressed one. */
+static struct str title_without_suppressed(const struct incident *i, struct arena *a)
+{
+    struct str title = STR_EMPTY;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (rank_of(m) <= RANK_RESOLVED)
+            title = title_with(title, m, a);
+    }
+    return title.n > 0 ? title : str_from(i->title);
+}
+
+struct message_subject message_subject_of(const struct incident *i, enum notice_event event,
+                                          struct arena *a)
+{
+    struct listed_members by_rank[RANKS] = {0};
+    unsigned *site_ranks = ARENA_ARRAY(a, unsigned, i->sites.n + 1);
+    struct message_subject s = {0};
+    bool has_suppressed = false;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (is_duplicate(m))
+            continue;
+        enum rank rank = rank_of(m);
+
+        rank_site(i, m, rank, site_ranks);
+        has_suppressed |= rank > RANK_RESOLVED;
+        if (!m->holds_open && event != NOTICE_RESOLVED)
+            continue;
+        add_member(&by_rank[rank], m);
+        s.expired_n += !m->holds_open && has_only_expired(m);
+    }
+    for (enum rank rank = 0; rank < RANK_SUPPRESSED; rank++)
+        add_members(&s.named, &by_rank[rank]);
+    if (s.named.n == 0 && (!i->resolved || i->forced)) {
+        s.named = by_rank[RANK_SUPPRESSED];
+        s.title = arena_str(a, str_from(i->title));
+        return s;
+    }
+    s.suppressed = by_rank[RANK_SUPPRESSED];
+    if (s.named.n + s.suppressed.n > PAGE_ALERTS_MAX)
+        s.suppressed.n = PAGE_ALERTS_MAX - s.named.n;
+    s.title = arena_str(a, has_suppressed ? title_without_suppressed(i, a) : str_from(i->title));
+    list_sites(&s, i, site_ranks, a);
+    return s;
+}
+
+struct notice_alert *listed_members_copy(const struct listed_members *l, struct arena *a)
+{
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, l->n);
+
+    for (size_t k = 0; k < l->n; k++) {
+        const struct member *m = l->v[k];
+        bool firing = m->holds_open;
+
+        v[k] = (struct notice_alert){.labels = labels_copy(a, m->s.labels),
+                                     .annotations = labels_copy(a, m->s.annotations),
+                                     .starts_wall_ms = m->s.starts_wall_ms,
+                                     .ends_wall_ms = firing ? WALL_ABSENT : m->s.ends_wall_ms,
+                                     .resolved = !firing,
+                                     .suppressed = firing && is_suppressed(m),
+                                     .expired = !firing && has_only_expired(m),
+                                     .generator_url = arena_str(a, m->s.generator_url),
+                                     .fp = m->fp};
+    }
+    return v;
+}

@@ -1,0 +1,33 @@
+/* Chooses the alerts, the sites and the title that a message about an incident shows.
+ *
+ * M9: a message leads with the unanswered firings, and only counts the suppressed ones. It names
+ * suppressed alerts only if it has no others, as after a request (R7) or a forced resolve. */
+#pragma once
+
+#include "common/core/model/notice.h"
+
+#define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
+
+struct incident;
+struct member;
+
+struct listed_members {
+    const struct member *v[PAGE_ALERTS_MAX];
+    size_t n;
+    size_t total; /* Includes the members that did not fit. */
+};
+
+/* An alert that several edges of a site report appears once. The members are borrowed. */
+struct message_subject {
+    struct listed_members named, suppressed;
+    size_t expired_n;
+    struct str title;
+    const struct str *sites;
+    size_t sites_n;
+};
+
+/* The title and the sites are allocated in the arena. */
+struct message_subject message_subject_of(const struct incident *i, enum notice_event event,
+                                          struct arena *a);
+/* Copies the alerts, because members can change while a message is in flight. */
+struct notice_alert *listed_members_copy(const struct listed_members *l, struct arena *a);
