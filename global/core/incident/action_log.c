@@ -47,6 +47,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "paged", paged, .optional = true),
     JSON_FIELD(struct incident_action, "told", announced, .optional = true),
     JSON_FIELD(struct incident_action, "answered", answered, .optional = true),
+    JSON_FIELD(struct incident_action, "overdue", overdue, .optional = true),
     JSON_FIELD(struct incident_action, "acks", acks, .optional = true),
     JSON_FIELD(struct incident_action, "outranks", outranks, .optional = true),
     JSON_FIELD(struct incident_action, "urgent", urgent, .optional = true),

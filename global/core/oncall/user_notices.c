@@ -11,12 +11,12 @@
 #include "global/core/replication/cluster.h"
 
 #define COMPONENT "reminders"
-#define GIVE_UP_MS MS_PER_H
 
 struct user_notice {
     struct outbox_message outgoing;
     struct arena *arena; /* Owns the memory of `notice`. */
     const struct notice *notice;
+    const struct user_notice_tracker *tracker;
 };
 
 static struct outbox *outbox(const struct global *g)
@@ -32,6 +32,16 @@ void user_notices_start(struct global *g)
 size_t user_notices_pending(const struct global *g)
 {
     return outbox(g)->n;
+}
+
+size_t user_notices_about(const struct global *g, struct str about)
+{
+    const struct outbox_message *m;
+    size_t n = 0;
+
+    TAILQ_FOREACH (m, &outbox(g)->messages, link)
+        n += str_eq(m->attempt.about, about);
+    return n;
 }
 
 /* ---- choosing the sending node and the receiver ---- */
@@ -80,6 +90,20 @@ static const struct receiver *quiet_receiver(const struct person *p)
     return rank_of(best) > 0 ? best->receiver : NULL;
 }
 
+/* Returns the suitable receiver that a high-urgency page reaches first, or else the quiet one. */
+static const struct receiver *urgent_receiver(const struct person *p)
+{
+    const struct user_rule *first = NULL;
+
+    for (const struct user_rule *r = p->rules; r < p->rules + p->rules_n; r++) {
+        if (r->low_urgency || rank_of(r) == 0)
+            continue;
+        if (first == NULL || r->after_ms < first->after_ms)
+            first = r;
+    }
+    return first != NULL ? first->receiver : quiet_receiver(p);
+}
+
 /* ---- building notices ---- */
 
 static struct labels make_labels(struct arena *a, struct label first, struct label second)
@@ -126,6 +150,7 @@ static const struct notice *build_notice(const struct global *g,
                                    .annotations = annotations,
                                    .starts_wall_ms = node_now(g).wall_ms,
                                    .ends_wall_ms = WALL_ABSENT,
+                                   .generator_url = arena_str(a, t->url),
                                    .fp = labels_fingerprint(labels)};
     if (strcmp(t->reason, USER_NOTICE_ON_CALL) == 0)
         alert->generator_url = user_notice_schedule_url(g, t->schedule, a);
@@ -149,19 +174,20 @@ static void add(struct global *g, const struct user_notice_content *t, const str
     struct arena *a = arena_new(0);
 
     r->arena = a;
+    r->tracker = t->tracker;
     r->notice = build_notice(g, t, p, to, a);
     outbox_add(outbox(g), &r->outgoing, arena_str(a, t->about));
     outbox_bind(outbox(g), &r->outgoing, t->config != NULL ? t->config : node_config(g),
                 arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(p->user.name), STR_ARG(to->name)),
                 &to->v[entry], a);
-    r->outgoing.attempt.deadline_mono_ms = node_now(g).mono_ms + GIVE_UP_MS;
+    r->outgoing.attempt.deadline_mono_ms = node_now(g).mono_ms + USER_NOTICE_RETRY_MS;
     outbox_schedule(outbox(g), &r->outgoing, node_now(g).mono_ms);
 }
 
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out)
 {
-    const struct receiver *to = quiet_receiver(p);
+    const struct receiver *to = t->is_urgent ? urgent_receiver(p) : quiet_receiver(p);
 
     if (to == NULL)
         return;
@@ -234,9 +260,23 @@ static void discard(void *g, struct outbox_message *m)
     free(r);
 }
 
+static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct out *out UNUSED)
+{
+    const struct user_notice *r = CONTAINER_OF(m, struct user_notice, outgoing);
+
+    if (r->tracker == NULL || r->tracker->is_needed(g, m->attempt.about))
+        return now.mono_ms;
+    discard(g, m);
+    return TIME_NEVER;
+}
+
 static void finished(void *g, struct outbox_message *m, enum attempt_state result, struct now now,
                      struct out *out)
 {
+    const struct user_notice *r = CONTAINER_OF(m, struct user_notice, outgoing);
+
+    if (r->tracker != NULL)
+        r->tracker->finished(g, m->attempt.about, result == ATTEMPT_ACCEPTED, out);
     if (result == ATTEMPT_ACCEPTED)
         OUT_LOG(out, LOG_INFO, COMPONENT, "reminder sent", KV("id", m->attempt.about),
                 KV("target", m->attempt.entry));
@@ -262,6 +302,7 @@ const struct outbox_kind user_notice_kind = {.component = COMPONENT,
                                              .is_informational = true,
                                              .about_key = "id",
                                              .best_effort = true,
+                                             .prepare = prepare,
                                              .build = build,
                                              .finished = finished,
                                              .discard = discard,

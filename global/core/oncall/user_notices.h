@@ -13,10 +13,12 @@
 
 /* Limit on pending notices. Further notices are logged and dropped. */
 #define USER_NOTICES_MAX 1000
+#define USER_NOTICE_RETRY_MS MS_PER_H
 
 /* The reasons for a notice, which templates see as the notification's reason. */
 #define USER_NOTICE_SILENCE "silence"
 #define USER_NOTICE_ON_CALL "on call"
+#define USER_NOTICE_NO_ANSWER "no answer"
 
 struct arena;
 struct global;
@@ -24,16 +26,27 @@ struct global_config;
 struct person;
 struct silence;
 
+/* Lets the sender follow a notice, which has one message for each integration of its receiver. */
+struct user_notice_tracker {
+    /* Runs before each try. If it returns false, the message is dropped. */
+    bool (*is_needed)(const struct global *g, struct str about);
+    /* Reports the final result of a message, which is still pending during the call. */
+    void (*finished)(struct global *g, struct str about, bool sent, struct out *out);
+};
+
 struct user_notice_content {
     /* ID of the silence or override, or name of the schedule or role, that the notice is about. */
     struct str about;
     /* Name of the label that holds `about`, or NULL for "silence" or "override". */
     const char *about_label;
-    const char *reason;        /* USER_NOTICE_SILENCE or USER_NOTICE_ON_CALL. */
+    const char *reason;        /* One of the reasons above. */
     struct str title, summary; /* Sent as the `alertname` label and the `summary` annotation. */
     struct str comment;        /* A user's comment, or "" if there is none. */
     /* For USER_NOTICE_ON_CALL, the schedule to link to, or "" to link to all schedules. */
     struct str schedule;
+    struct str url; /* For the other reasons, the view to link to, or "". */
+    bool is_urgent; /* The user is waiting, so their first high-urgency rule is preferred. */
+    const struct user_notice_tracker *tracker; /* May be NULL. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */
     struct global_config *config;
 };
@@ -48,6 +61,8 @@ void user_notices_start(struct global *g);
 bool user_notice_is_sender(const struct global *g, struct str subject);
 /* Returns the number of messages that count toward USER_NOTICES_MAX. */
 size_t user_notices_pending(const struct global *g);
+/* Returns the number of pending messages about a subject. */
+size_t user_notices_about(const struct global *g, struct str about);
 /* Returns the URL of the schedule's view, or of the list of schedules if the name is "". */
 struct str user_notice_schedule_url(const struct global *g, struct str schedule, struct arena *a);
 /* Sends a notice to the person `p` from this node. */

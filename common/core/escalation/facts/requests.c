@@ -95,7 +95,8 @@ static bool merge_flags(struct incident_facts *f, const struct incident_action *
     return d != NULL && RAISE(d->answered, other->answered) + RAISE(d->outranks, other->outranks) +
                                 RAISE(d->begins_run, other->begins_run) +
                                 RAISE(d->urgent, other->urgent) + RAISE(d->paged, other->paged) +
-                                RAISE(d->announced, other->announced) >
+                                RAISE(d->announced, other->announced) +
+                                RAISE(d->overdue, other->overdue) >
                             0;
 }
 

@@ -1,5 +1,5 @@
 /* The Request facts, which are the users' actions other than acknowledging and resolving. An action
- * is immutable, except for its flags `paged`, `announced` and `answered`.
+ * is immutable, except for its flags `paged`, `announced`, `answered` and `overdue`.
  *
  * A request for an added responder or an assignee has a number, which its pages have in their
  * reason. It stays open, even if the incident is acknowledged, until it is answered. */
@@ -47,6 +47,7 @@ struct incident_action {
      * older version receives them in the incident's mirror. */
     bool announced;
     bool answered;   /* One of the requested people has acknowledged. */
+    bool overdue;    /* Its author has been notified that no responder has answered (M4). */
     bool outranks;   /* The policy ignores suppressions until the request is answered. */
     bool urgent;     /* The incident has high urgency from now on. */
     bool begins_run; /* False for the assignment of an older release, whose run has continued. */

@@ -45,12 +45,12 @@ static const struct defaults_row rows[] = {
     /* The URL is built from two actions, because HTML escaping must treat the first as a whole URL
      * and the second as a query value. */
     {"__alertmanagerURL",
-     IF_PAGE "{{ .Incident.URL }}{{ else if eq .NotificationReason \"on call\" }}"
+     IF_PAGE "{{ .Incident.URL }}{{ else if " IS_USER_NOTICE " }}"
              "{{ range .Alerts }}{{ .GeneratorURL }}{{ end }}{{ else }}"
              "{{ .ExternalURL }}/#/alerts?receiver={{ urlquery .Receiver }}{{ end }}"},
     {"__subject",
      PAGE_OR("__tocsin_title",
-             "{{ if eq .NotificationReason \"on call\" }}{{ .GroupLabels.alertname }}{{ else }}"
+             "{{ if " IS_USER_NOTICE " }}{{ .GroupLabels.alertname }}{{ else }}"
              "[{{ toUpper .Status }}{{ if eq .Status \"firing\" }}:{{ len .Alerts.Firing }}"
              "{{ end }}] {{ join \" \" .GroupLabels.Values }} "
              "{{ if lt (len .GroupLabels) (len .CommonLabels) }}"

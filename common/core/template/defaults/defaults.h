@@ -14,6 +14,8 @@
  * Alertmanager's text `other`. */
 #define PAGE_OR(page, other) IF_PAGE CALL(page) "{{ else }}" other "{{ end }}"
 
+/* Tests for a notice to a user, whose alert name is the complete subject. */
+#define IS_USER_NOTICE "eq .NotificationReason \"on call\" \"no answer\""
 #define IF_DIGEST "{{ if .Digest }}"
 
 /* clang-format off */

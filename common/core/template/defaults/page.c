@@ -247,9 +247,9 @@ static const char mail[] =
     "{{ end }}{{ end }}"
     "</table>\n</body>\n</html>\n";
 
-/* The HTML email that notifies a user that another user has changed their on-call shifts. The
- * subject contains the essential information. */
-static const char shift_change_mail[] =
+/* The HTML email for a notice to a user, such as a change of their shifts. The subject contains
+ * the essential information. */
+static const char notice_mail[] =
     "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
     "<meta name=\"viewport\" content=\"width=device-width\">\n"
     "<meta name=\"color-scheme\" content=\"light dark\">\n"
@@ -292,7 +292,7 @@ const struct defaults_row defaults_page[] = {
      "**" CALL("__tocsin_markdown_title") "**\n\n"
      CALL("__tocsin_paragraphs") "\n\n" CALL("__tocsin_facts") OPEN_LINK("\n\n")},
     {"__tocsin_mail", mail},
-    {"__tocsin_news", shift_change_mail},
+    {"__tocsin_news", notice_mail},
     {0},
 };
 
