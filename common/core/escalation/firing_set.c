@@ -59,14 +59,27 @@ bool firing_set_merge(struct firing_set *s, const struct firing_set *other)
 {
     bool changed = !stream_cursors_has_all(&s->rows, &other->rows);
 
+    if (other->omits_wall_ms > s->omits_wall_ms) {
+        s->omits_wall_ms = other->omits_wall_ms;
+        changed = true;
+    }
     stream_cursors_add_all(&s->rows, &other->rows);
     VEC_EACH (&other->listed, const struct listed_episode, e)
         changed |= add_listed(s, e);
     return changed;
 }
 
+void firing_set_unlist(struct firing_set *s, uint64_t alert)
+{
+    for (size_t n = s->listed.n; n-- > 0;) {
+        if (s->listed.v[n].alert == alert)
+            VEC_REMOVE(&s->listed, n);
+    }
+}
+
 void firing_set_clear(struct firing_set *s)
 {
+    s->omits_wall_ms = 0;
     VEC_CLEAR(&s->listed);
     stream_cursors_clear(&s->rows);
 }
@@ -77,6 +90,11 @@ static bool has_same_start(const struct listed_episode *e, const struct firing *
 {
     return e->starts_wall_ms != 0 && (is_same_firing(e->starts_wall_ms, f->first_starts_wall_ms) ||
                                       is_same_firing(e->starts_wall_ms, f->last_starts_wall_ms));
+}
+
+bool firing_set_rows_apply(const struct firing_set *s, const struct firing *f)
+{
+    return s->omits_wall_ms == 0 || f->suppressed_until_wall_ms <= s->omits_wall_ms;
 }
 
 /* The firing's own edge knows whether the alert resolved in between, so startsAt decides only if
@@ -95,8 +113,11 @@ bool firing_set_has(const struct firing_set *s, const struct firing *f)
             return true;
         has_other_firing |= e->id.epoch == f->last.epoch;
     }
-    return (has_start && !has_other_firing) ||
-           stream_cursors_has(&s->rows, f->stream, f->first.epoch, f->first.episode) ||
+    if (has_start && !has_other_firing)
+        return true;
+    if (!firing_set_rows_apply(s, f))
+        return false;
+    return stream_cursors_has(&s->rows, f->stream, f->first.epoch, f->first.episode) ||
            stream_cursors_has(&s->rows, f->stream, f->last.epoch, f->last.episode);
 }
 
@@ -112,6 +133,8 @@ bool firing_set_lists_alert(const struct firing_set *s, uint64_t alert)
 bool firing_set_eq(const struct firing_set *a, const struct firing_set *b)
 {
     if (a->listed.n != b->listed.n)
+        return false;
+    if (a->rows.n > 0 && a->omits_wall_ms != b->omits_wall_ms)
         return false;
     for (size_t n = 0; n < a->listed.n; n++) {
         if (listed_cmp(&a->listed.v[n], &b->listed.v[n]) != 0)

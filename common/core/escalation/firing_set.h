@@ -29,6 +29,8 @@ struct firing {
     struct episode_id first, last;
     /* The startsAt of these two episodes, or 0 if an earlier firing had the same startsAt. */
     int64_t first_starts_wall_ms, last_starts_wall_ms;
+    /* When its last suppression ended. It is 0 if there was none, and INT64_MAX during one. */
+    int64_t suppressed_until_wall_ms;
 };
 
 struct firing_set {
@@ -37,6 +39,8 @@ struct firing_set {
         size_t n, cap;
     } listed;
     struct stream_cursors rows; /* The set also has every episode that began in these rows. */
+    /* M9: when the set was recorded, if it left out a suppressed firing, and otherwise 0. */
+    int64_t omits_wall_ms;
 };
 
 int episode_id_cmp(struct episode_id a, struct episode_id b);
@@ -47,9 +51,14 @@ uint64_t firing_alert_id(struct str site, uint64_t fp);
  * must use `rows` for a large set. Returns whether the set changed. */
 bool firing_set_add(struct firing_set *s, const struct firing *f);
 bool firing_set_merge(struct firing_set *s, const struct firing_set *other);
+/* Removes the listed episodes of the alert from a set that is not recorded yet. */
+void firing_set_unlist(struct firing_set *s, uint64_t alert);
 void firing_set_clear(struct firing_set *s);
 
 bool firing_set_has(const struct firing_set *s, const struct firing *f);
+/* Returns whether the set's cursors can stand for the firing. Cursors cannot leave out a row, so
+ * they prove nothing about a firing that may have been suppressed when they were recorded (M9). */
+bool firing_set_rows_apply(const struct firing_set *s, const struct firing *f);
 /* Returns whether the set lists any firing of the alert. */
 bool firing_set_lists_alert(const struct firing_set *s, uint64_t alert);
 bool firing_set_eq(const struct firing_set *a, const struct firing_set *b);

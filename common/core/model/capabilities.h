@@ -12,6 +12,7 @@ enum capability {
     CAN_ABRIDGED_MIRRORS = 64,
     CAN_MESSAGE_LINKS = 128, /* The node accepts link keys that name their message. */
     CAN_PARTIAL_MIRRORS = 256,
+    CAN_LEAVE_SUPPRESSED = 512, /* Suppressed alerts do not keep an incident open (M9). */
 };
 
 struct json_object;

@@ -7,6 +7,7 @@
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/schedule.h"
+#include "global/core/firings/ends.h"
 #include "global/core/firings/older_releases.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -27,13 +28,15 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
 /* M3: a snooze also covers the later firings of its alerts. */
 static bool is_snoozed(const struct ack *a, const struct member *m)
 {
-    uint64_t alert = member_firing(m).alert;
+    const struct firing f = member_firing(m);
     bool lists_all = a->firings.listed.n > 0 && a->firings.listed.n < LISTED_EPISODES_MAX &&
                      a->firings.listed.n >= a->alerts.n;
 
-    return firing_set_lists_alert(&a->firings, alert) || ack_lists_alert(a, alert) ||
-           (!lists_all && stream_cursors_has(&a->firings.rows, m->stream->uuid, m->joined.epoch,
-                                             m->joined.episode));
+    if (firing_set_lists_alert(&a->firings, f.alert) || ack_lists_alert(a, f.alert))
+        return true;
+    return !lists_all && firing_set_rows_apply(&a->firings, &f) &&
+           stream_cursors_has(&a->firings.rows, m->stream->uuid, m->joined.epoch,
+                              m->joined.episode);
 }
 
 static bool is_covered(const struct global *g, const struct incident *i, const struct member *m)
@@ -89,7 +92,8 @@ void ack_coverage_update_member(struct global *g, struct incident *i, struct mem
 {
     /* An ack can arrive before the episode that it was given for. */
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (a->outlived && !a->revoked && m->holds_open && member_episode_is_in_set(m, &a->firings))
+        if (a->outlived && !a->revoked && member_rules_out_gap(m) &&
+            member_episode_is_in_set(m, &a->firings))
             facts_age_answer(&i->facts, a, false, false);
     }
     update_member(g, i, m);
@@ -174,7 +178,7 @@ bool ack_coverage_is_complete(const struct incident *i)
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered)
+        if (!m->covered && !member_is_bystander(m))
             return false;
     }
     return true;

@@ -42,7 +42,8 @@ void new_alert_begin_wait(const struct global *g, const struct member *m, int64_
  * user, or if the user was on call when acknowledging and the shift has since ended, so that the
  * current on-call engineer is woken instead. */
 const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i);
-/* Returns whether the acks cover all firing alerts, including the suppressed ones. */
+/* Returns whether the acks cover all firing alerts, including the suppressed ones other than
+ * bystanders. */
 bool ack_coverage_is_complete(const struct incident *i);
 /* Returns the number of firing alerts that no ack covers. An alert that several edges of a site
  * report counts once. */

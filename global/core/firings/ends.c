@@ -8,6 +8,11 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
+bool member_rules_out_gap(const struct member *m)
+{
+    return m->holds_open && !member_is_bystander(m) && !m->suppression.spans_gap;
+}
+
 /* A set with an episode that is still firing is newer than every gap, even if its node had not
  * learned of them. */
 static bool has_firing_episode(const struct incident *i, const struct firing_set *s)
@@ -15,6 +20,8 @@ static bool has_firing_episode(const struct incident *i, const struct firing_set
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!member_rules_out_gap(m))
+            continue;
         if (member_episode_is_in_set(m, s) && !member_is_contradicted(m) &&
             (m->stream->unreachable_pager[0] == '\0' || i->firing_sites.n == 1))
             return true;
@@ -24,6 +31,9 @@ static bool has_firing_episode(const struct incident *i, const struct firing_set
 
 bool ends_include(const struct incident *i, const struct member *m)
 {
+    /* M9: the end of a suppression has ended the gap, so no row identifies it. */
+    if (m->suppression.spans_gap)
+        return m->incident == i && i->ends.gaps > m->gaps;
     for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->holds_open && p->s.starts_wall_ms == m->s.starts_wall_ms &&
             p->firing.episode.from_mono_ms > m->firing.previous.to_mono_ms &&

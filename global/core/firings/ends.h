@@ -11,6 +11,8 @@
 /* Records a gap, unless another node has done so. `notified` means that it ended the firings. */
 void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
                  bool notified);
+/* Returns whether the member is firing, and its last episode has kept the incident open (M9). */
+bool member_rules_out_gap(const struct member *m);
 /* Returns whether a node has recorded the gap before the member's last episode. */
 bool ends_include(const struct incident *i, const struct member *m);
 /* M1: if the facts from other nodes concern only episodes before the one for which this node opened

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -14,6 +15,26 @@ static bool list_member(struct firing_set *s, const struct member *m)
         return false;
     (void)firing_set_add(s, &f);
     return true;
+}
+
+/* Lists the firing members, and returns whether all of them fit. */
+static bool list_firing(const struct incident *i, struct firing_set *s)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (s->omits_wall_ms != 0 && member_is_left_out(m))
+            continue;
+        if (!list_member(s, m))
+            return false;
+    }
+    return true;
+}
+
+/* M9: only a requested page names suppressed firings. */
+static int64_t page_omits_wall_ms(const struct global *g, const struct incident *i)
+{
+    return i->standings.has_left_out && !incident_has_open_request(i) ? node_now(g).wall_ms : 0;
 }
 
 /* A failed message does not count, and neither does one whose firings have ended. */
@@ -42,12 +63,10 @@ void named_record_message(const struct global *g, struct incident *i, const char
                                 .owner = i->owner.n,
                                 .lap = i->at.lap,
                                 .gaps = i->ends.gaps,
+                                .firings.omits_wall_ms = page_omits_wall_ms(g, i),
                                 .open_until_mono_ms = open_until_mono(g, i)};
-    const struct member *m = TAILQ_FIRST(&i->holding);
 
-    while (m != NULL && list_member(&fact.firings, m))
-        m = TAILQ_NEXT(m, holding_link);
-    if (m != NULL) {
+    if (!list_firing(i, &fact.firings)) {
         fact.firings.listed.n = 0;
         incident_snapshot_cursors(i, &fact.firings.rows);
     }
@@ -106,28 +125,59 @@ static bool is_in_gap(const struct global *g, const struct incident *i, const st
            node_now(g).mono_ms - m->firing.episode.to_mono_ms < node_config(g)->reopen_window_ms;
 }
 
-void named_add_known(const struct global *g, const struct incident *i, struct firing_set *ret)
+/* M9: an answer covers suppressed firings only if the incident has no others. */
+static bool answer_omits(const struct global *g, const struct incident *i, const struct member *m)
 {
-    const struct member *m;
+    if (!i->resolved && i->standings.firing[STANDING_UNSUPPRESSED] == 0)
+        return false;
+    return member_is_left_out(m) && (m->holds_open || is_in_gap(g, i, m));
+}
 
-    incident_snapshot_cursors(i, &ret->rows);
-    stream_cursors_add_all(&ret->rows, &i->notified_known);
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!list_member(ret, m))
-            break;
-    }
+/* Adds the firings of the earlier messages, and returns whether the list has all of them. */
+static bool add_messages(const struct incident *i, struct firing_set *ret)
+{
+    bool fits = true;
+
     VEC_EACH (&i->messages, const struct message_fact, message) {
+        const struct firing_set listed = {.listed = message->firings.listed};
+
         if (!is_in_effect(i, message))
             continue;
         stream_cursors_add_all(&ret->rows, &message->firings.rows);
-        if (ret->listed.n + message->firings.listed.n <= LISTED_EPISODES_MAX)
-            (void)firing_set_merge(ret, &message->firings);
+        if (ret->listed.n + listed.listed.n <= LISTED_EPISODES_MAX)
+            (void)firing_set_merge(ret, &listed);
+        else
+            fits = false;
     }
-    /* M3: an answer during a gap counts, even if no page has named that firing. */
+    return fits && ret->rows.n == 0;
+}
+
+void named_add_known(const struct global *g, const struct incident *i, struct firing_set *ret)
+{
+    const struct member *m;
+    bool fits;
+
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (is_in_gap(g, i, m) && !list_member(ret, m))
-            break;
+        if (answer_omits(g, i, m))
+            ret->omits_wall_ms = node_now(g).wall_ms;
     }
+    fits = list_firing(i, ret);
+    fits &= add_messages(i, ret);
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (answer_omits(g, i, m))
+            firing_set_unlist(ret, member_firing(m).alert);
+    }
+    /* An alert counts if any edge reports it as unsuppressed. M3: an answer during a gap counts,
+     * even if no page has named that firing. */
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (!answer_omits(g, i, m) && (m->holds_open || is_in_gap(g, i, m)))
+            fits &= list_member(ret, m);
+    }
+    /* An older release would take cursors as an answer for the suppressed firings too. */
+    if (fits && ret->omits_wall_ms != 0)
+        return;
+    incident_snapshot_cursors(i, &ret->rows);
+    stream_cursors_add_all(&ret->rows, &i->notified_known);
 }
 
 /* ---- firings that no page has named ---- */
@@ -136,7 +186,7 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
  * It does not count for a firing that only failed messages have listed. */
 static bool is_named(const struct global *g, const struct incident *i, const struct member *m)
 {
-    const struct firing_set stepped = {.rows = i->notified_known};
+    const struct firing_set stepped = incident_stepped_firings(i);
     bool has_failed = false;
 
     VEC_EACH (&i->messages, const struct message_fact, message) {
@@ -162,6 +212,9 @@ void named_note_member(struct global *g, struct incident *i, struct member *m)
 
         if (node_now(g).mono_ms >= message->open_until_mono_ms ||
             member_episode_is_in_set(m, &message->firings))
+            continue;
+        late.omits_wall_ms = page_omits_wall_ms(g, i);
+        if (late.omits_wall_ms != 0 && member_is_left_out(m))
             continue;
         if (message->firings.rows.n > 0 || message->firings.listed.n == LISTED_EPISODES_MAX)
             stream_cursors_add(&late.rows, str_from(m->stream->uuid), &m->stream->at);
@@ -209,6 +262,8 @@ bool incident_has_paged_or_acked(const struct incident *i, const struct member *
 {
     const struct firing_set stepped = {.rows = i->notified_known};
 
+    if (m->suppression.spans_gap) /* M9: those facts may be from before the gap. */
+        return false;
     VEC_EACH (&i->acks, const struct ack, a) {
         if (member_episode_is_in_set(m, &a->firings))
             return true;

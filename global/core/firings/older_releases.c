@@ -58,12 +58,14 @@ void older_message_firings(const struct global *g, const struct incident *i, int
     int64_t until_ms = past_wall_to_mono(g, sent_wall_ms) + FIRST_PAGE_OPEN_MS;
     const struct member *m;
 
+    if (i->standings.has_left_out)
+        ret->omits_wall_ms = sent_wall_ms + FIRST_PAGE_OPEN_MS;
     if (i->step_wall_ms <= sent_wall_ms)
         stream_cursors_add_all(&ret->rows, &i->notified_known);
     TAILQ_FOREACH (m, &i->members, incident_link) {
         struct firing f = member_firing(m);
 
-        if (m->firing.began_mono_ms >= until_ms)
+        if (m->firing.began_mono_ms >= until_ms || !firing_set_rows_apply(ret, &f))
             continue;
         stream_cursors_add_row(&ret->rows, str_from(f.stream), f.first.epoch, f.first.episode);
         if (m->firing.episode.from_mono_ms < until_ms)

@@ -136,7 +136,7 @@ static bool is_in_previous_generation(const struct global *g, const struct membe
 static bool was_named(const struct global *g, const struct member *m)
 {
     const struct incident *i = m->incident;
-    const struct firing_set stepped = {.rows = i->notified_known};
+    const struct firing_set stepped = incident_stepped_firings(i);
     bool has_cursors = false;
 
     if (!has_accepted_page(i))
@@ -311,7 +311,8 @@ static void check_member(struct global *g, struct safety_net *t, struct member *
 {
     struct alarm *alarm;
 
-    if (!m->holds_open || m->incident == NULL || m->incident->resolved)
+    /* M9: an alert that has outlasted its incident needs a page once its suppression ends. */
+    if (!m->holds_open || m->incident == NULL || m->incident->forced)
         return;
     alarm = find_alarm(t, m->incident);
     if (!is_overdue(g, m, alarm != NULL && alarm->restored && m->opened_mono_ms == 0))

@@ -77,6 +77,9 @@ void firing_index_set(struct incident *i, struct member *m, bool held)
 {
     if (held != m->held)
         (held ? add_member : remove_member)(i, m, site_index(i, m->stream->site));
+    i->standings.firing[m->suppression.standing] += (size_t)held - m->held;
+    i->standings.has_left_out |=
+        member_is_left_out(m) || m->suppression.ended_wall_ms > i->opened_wall_ms;
     m->held = held;
     if (held)
         i->newest_episode_mono_ms =

@@ -58,6 +58,9 @@ void gaps_note_member(const struct global *g, struct incident *i, const struct m
     int64_t ended_wall_ms = m->s.firing ? m->ended_elsewhere_wall_ms : m->s.ends_wall_ms;
     struct time_span episode;
 
+    /* M9: a bystander counts only for an incident that is about nothing else. */
+    if (member_is_bystander(m) && !i->standings.had_only_bystanders)
+        return;
     gaps_add_episode(i, m->firing.previous);
     if (m->holds_open)
         return;
@@ -76,6 +79,15 @@ void gaps_note_member(const struct global *g, struct incident *i, const struct m
         i->ended_site = ended_wall_ms > 0 ? m->stream->site : NULL;
         i->ended_wall_ms = ended_wall_ms;
     }
+}
+
+void gaps_note_standings(const struct global *g, struct incident *i)
+{
+    bool has_others = incident_involved_count(i) > 0;
+
+    if (i->standings.had_only_bystanders && has_others)
+        gaps_close(i, node_now(g).mono_ms);
+    i->standings.had_only_bystanders = !i->resolved && !has_others;
 }
 
 void gaps_note_remote_end(const struct global *g, struct incident *i, int64_t ended_wall_ms)
@@ -132,11 +144,14 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
     bool is_disputed = false;
     const struct member *m;
 
-    if (l->n == 0 || i->newest_episode_mono_ms <= l->v[0].to_mono_ms)
+    if (l->n == 0 || incident_involved_count(i) == 0 ||
+        i->newest_episode_mono_ms <= l->v[0].to_mono_ms)
         return none;
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         int64_t began_ms = m->firing.episode.from_mono_ms;
 
+        if (member_is_bystander(m))
+            continue;
         if (member_is_contradicted(m)) {
             is_disputed |= !m->doubted && stream_connected(m->stream);
         } else if (m->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1) {
@@ -182,8 +197,10 @@ int64_t incident_doubt_until_mono(const struct global *g, const struct incident 
 
     if (!i->activity.has_doubts)
         return until_ms;
-    TAILQ_FOREACH (m, &i->members, incident_link)
-        until_ms = max_i64(until_ms, member_doubt_until_mono(g, m));
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (!member_is_bystander(m))
+            until_ms = max_i64(until_ms, member_doubt_until_mono(g, m));
+    }
     return until_ms;
 }
 

@@ -34,6 +34,9 @@ struct incident_gap {
 void gaps_add_episode(struct incident *i, struct time_span episode);
 /* Adds the ended episodes of a member that has changed, and updates the incident's reported end. */
 void gaps_note_member(const struct global *g, struct incident *i, const struct member *m);
+/* The time in which an incident is open for bystanders alone is no gap. Call this after its members
+ * have changed. */
+void gaps_note_standings(const struct global *g, struct incident *i);
 /* Adds an end that another node has reported, because this node may have missed a later episode. */
 void gaps_note_remote_end(const struct global *g, struct incident *i, int64_t ended_wall_ms);
 void gaps_close(struct incident *i, int64_t until_mono_ms);

@@ -171,6 +171,13 @@ void incident_record_known_rows(struct incident *i)
     stream_cursors_clear(&rows);
 }
 
+struct firing_set incident_stepped_firings(const struct incident *i)
+{
+    return (struct firing_set){.rows = i->notified_known,
+                               .omits_wall_ms =
+                                   i->standings.has_left_out ? max_i64(1, i->step_wall_ms) : 0};
+}
+
 /* ---- identity and configuration ---- */
 
 void incident_make_id(char ret[INCIDENT_ID_N + 1], struct str dedup_key, uint64_t generation)

@@ -16,9 +16,9 @@
  * the next generation.
  *
  * The state is always derived from the incident's data, and transitions are never queued. An
- * incident is resolved if no member holds it open, and acknowledged if it has an ack that is not
- * revoked. New alerts that no ack covers make it triggered again from the time they are paged until
- * they resolve (ack_coverage.h).
+ * incident resolves with its last unsuppressed alert (standing.h), and is acknowledged if it has an
+ * ack that is not revoked. New alerts that no ack covers make it triggered again from the time they
+ * are paged until they resolve (ack_coverage.h).
  *
  * The escalation position (lap, phase, round, step) is the last step that any node has claimed.
  * Phase 0 is the owning team's policy, and phase 1 is root's policy. A new lap begins whenever the
@@ -40,6 +40,7 @@
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/gaps.h"
 #include "global/core/incident/multisite_throttle.h"
+#include "global/core/incident/standing.h"
 #include "global/core/incident/timeline.h"
 
 #define INCIDENT_ID_N 24
@@ -125,6 +126,9 @@ struct incident {
         } * v;
         size_t n, cap;
     } firing_sites; /* The first member of each site in `holding`, sorted by site name. */
+
+    /* ---- incident/standing.c: the suppressed alerts ---- */
+    struct incident_standings standings;
 
     /* ---- incident/gaps.c: when the alerts were firing ---- */
     struct incident_activity activity;
@@ -245,6 +249,8 @@ void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *
 
 /* Records that a step or a forced resolve is about all those rows. */
 void incident_record_known_rows(struct incident *i);
+/* Returns the firings that the steps so far were about. The set borrows from the incident. */
+struct firing_set incident_stepped_firings(const struct incident *i);
 
 /* Returns the team that should own the incident under the current configuration, or NULL if no
  * alert is firing. The current owner keeps the incident as long as it owns any firing alert.

@@ -20,6 +20,7 @@ struct dedup {
      * generation. */
     uint64_t mirror_generation;
     bool mirror_open, mirror_forced;
+    bool mirror_left_suppressed; /* It has resolved while suppressed alerts were firing (M9). */
     /* Another key whose open incident receives the alerts of this key, or "". */
     char linked_key[DEDUP_KEY_N + 1];
     bool mirror_own; /* The only report is this node's own mirror from before a database loss. */

@@ -30,6 +30,8 @@ void urgency_add_alert(const struct global *g, struct incident *i, const struct 
 
     if (i->urgency_rule != NULL && quietness(i->urgency_rule) == 0)
         return;
+    if (standing_is_suppressed(m)) /* M9 */
+        return;
     rule = rule_for(node_config(g), m->s.labels);
     if (i->urgency_rule == NULL || quietness(rule) < quietness(i->urgency_rule))
         i->urgency_rule = rule;

@@ -43,10 +43,12 @@ static bool covers_new_alerts(const struct global *g, const struct incident *i, 
 static void set_coverage(const struct global *g, const struct incident *i, struct ack *a,
                          struct answer_scope scope, bool late)
 {
+    const struct firing_set stepped = incident_stepped_firings(i);
+
     if (scope.message != NULL)
         (void)firing_set_merge(&a->firings, &scope.message->firings);
     else if (late)
-        stream_cursors_add_all(&a->firings.rows, &i->notified_known);
+        (void)firing_set_merge(&a->firings, &stepped);
     else if (scope.sent_wall_ms != 0)
         older_message_firings(g, i, scope.sent_wall_ms, &a->firings);
     else

@@ -42,6 +42,10 @@ bool incident_ended_since(const struct global *g, const struct member *m, struct
     if (d == NULL ||
         (d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms))
         return false;
+    /* M9: that resolve says nothing about an alert that may have been suppressed. */
+    if (d->mirror_left_suppressed &&
+        (m->incident == NULL || member_firing(m).suppressed_until_wall_ms != 0))
+        return false;
     return d->mirror_generation > 0 && d->mirror_generation >= d->generation && !d->mirror_open &&
            !d->mirror_forced && d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;
 }
@@ -99,6 +103,9 @@ int64_t generation_gap_ms(const struct global *g, const struct incident *last,
 {
     if (m == NULL)
         return node_now(g).mono_ms - last->resolved_mono_ms;
+    /* M9: the alert has been firing all along, but has not kept the incident open. */
+    if (m->suppression.spans_gap && !ends_include(last, m))
+        return node_now(g).mono_ms - incident_idle_since_mono(last);
     if (incident_has_paged_or_acked(last, m) || unrelayed_firing_peer(g, last).n > 0 ||
         ends_include(last, m) ||
         (last->reopenings.last_wall_ms > incident_end_wall_ms(last) &&

@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/incident_json.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/config/config.h"
@@ -31,6 +32,7 @@ static const struct json_field row_only_fields[] = {
     FIELD("past", history_only, .optional = true),
     FIELD("was_source", inhibition.was_source, .optional = true),
     FIELD("flapping", flapping, .optional = true),
+    FIELD("suppressed_moved", standings.moved, .optional = true),
     FIELD("rule", rule_name),
     FIELD("title", title),
     FIELD("terminal", terminal, .optional = true),
@@ -97,6 +99,7 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
     if (i->resolved && (i->ended_site != NULL || (i->recovered && i->ended_wall_ms > 0)))
         JSON_PUT(w, KV("ended_at_ms", i->ended_wall_ms));
+    json_put_flag(w, "suppressed_left", incident_holds_bystanders(i) || i->standings.moved > 0);
     put_sites(w, i, brevity < NO_SITES);
     facts_write_mirror(w, &i->facts, brevity);
     /* A node that has only this mirror needs the title for the resolved notification. */
@@ -195,7 +198,8 @@ bool incident_read_mirrored(const struct json_view *o, struct incident *remote)
     if (!facts_read_mirror(o, &remote->facts) || !read_common(o, remote) ||
         JSON_GET(o, NULL, INTO("opened_at_ms", &remote->opened_wall_ms),
                  INTO("resolved_at_ms", &remote->resolved_wall_ms),
-                 INTO("ended_at_ms", &remote->ended_wall_ms), INTO("title", &remote->title)) < 0)
+                 INTO("ended_at_ms", &remote->ended_wall_ms), INTO("title", &remote->title),
+                 INTO("suppressed_left", &remote->standings.has_left_out)) < 0)
         return false;
     ignore_partial_resolve(o, remote);
     timeline_read_mirrored(o, remote);

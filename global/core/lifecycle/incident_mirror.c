@@ -28,6 +28,7 @@
 #include "global/core/lifecycle/recover_from_mirrors.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/lifecycle/standby_hold.h"
+#include "global/core/lifecycle/suppressed_alerts.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
@@ -296,6 +297,8 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     }
     if (changes & SHARED_FORCED)
         merge_forced(g, i, remote, out);
+    if (remote->resolved && remote->standings.has_left_out)
+        suppressed_follow_resolve(g, i, remote, out);
     /* A larger difference means that a clock was wrong. */
     if (remote->opened_wall_ms < i->opened_wall_ms &&
         remote->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
@@ -344,6 +347,7 @@ static struct dedup *record_generation(struct global *g, const struct incident *
         d->mirror_own = str_eq_c(origin, node_name(g));
         d->mirror_open = !remote->resolved;
         d->mirror_forced = remote->forced;
+        d->mirror_left_suppressed = remote->standings.has_left_out;
         d->mirror_resolved_wall_ms = remote->resolved_wall_ms;
         d->mirror_ended_wall_ms = remote->ended_wall_ms;
         if (d->mirror_step_wall_ms != remote->step_wall_ms)

@@ -21,6 +21,7 @@
 #include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/recover_from_mirrors.h"
+#include "global/core/lifecycle/suppressed_alerts.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
@@ -83,6 +84,7 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
     facts_set_resolved(&i->facts, false);
     i->history_only = false;
+    i->standings.moved = 0;
     i->resolved_wall_ms = 0;
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_modules(g)->lifecycle->open_n++;
@@ -168,7 +170,8 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
             i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
             lifecycle_bind(g, i);
         }
-        fire_again(g, i, m, out);
+        if (m == NULL || !suppressed_stays_aside(g, i, m))
+            fire_again(g, i, m, out);
         return i;
     }
     return begin_generation(g, d, subject, m, out);
@@ -178,6 +181,7 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
                        struct str who, struct out *out)
 {
     facts_set_resolved(&i->facts, true);
+    i->standings.had_only_bystanders = false;
     i->resolved_wall_ms = node_now(g).wall_ms;
     i->resolved_mono_ms = node_now(g).mono_ms;
     node_modules(g)->lifecycle->open_n--;
@@ -258,6 +262,8 @@ static void add_member(struct global *g, struct incident *i, struct member *m, s
     /* Which silences apply depends on the holder of the incident. */
     (void)global_silences_apply(g, m);
     m->was_audible = m->holds_open && !member_suppressed(m);
+    if (m->holds_open)
+        standing_begin(g, m);
     urgency_add_alert(g, i, m);
     if (incident_has_ack(i))
         review_coverage(g, m, out);
@@ -291,10 +297,13 @@ static void move_firing_members(struct global *g, struct incident *i, struct inc
     }
 }
 
-static struct subject subject_of_incident(const struct incident *i)
+/* R8: the next generation belongs to the owner of the alerts, even if this one was reassigned. */
+static struct subject subject_of_successor(const struct global *g, const struct incident *i)
 {
+    const struct team *owner = incident_expected_owner(g, i);
+
     return (struct subject){.key = str_from(i->dedup_key),
-                            .team = i->team,
+                            .team = owner != NULL ? owner : i->team,
                             .rule = str_from(i->rule_name),
                             .title = str_from(i->title)};
 }
@@ -304,7 +313,7 @@ static struct subject subject_of_incident(const struct incident *i)
 static void replace_with_next_generation(struct global *g, struct incident *old,
                                          const struct incident_gap *gap, struct out *out)
 {
-    struct subject subject = subject_of_incident(old);
+    struct subject subject = subject_of_successor(g, old);
     struct incident *i;
 
     if (generation_is_untouched(g, old))
@@ -362,6 +371,7 @@ void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
 {
     struct incident_gap gap = {.ended_by = NULL};
 
+    gaps_note_standings(g, i);
     if (!i->resolved) {
         ends_find_earlier(i);
         gap = gaps_find(g, i);
@@ -392,6 +402,9 @@ static bool continues_forced_firing(const struct global *g, const struct member 
     if (!was_forced(g, m) || member_is_from_sender(m) ||
         episode_id_cmp(m->firing.first, m->firing.last) == 0)
         return false;
+    if (member_is_bystander(m)) /* M9: the gaps of the other alerts do not concern it. */
+        return !gap_ends_firings(g, i,
+                                 m->firing.episode.from_mono_ms - m->firing.previous.to_mono_ms);
     gaps_note_member(g, i, m);
     gap = gaps_find(g, i);
     return gap.longest_ms == 0 ||
@@ -433,7 +446,8 @@ static struct incident *forced_original(const struct global *g, const struct ded
 
     if (continued != NULL) {
         forced_alerts_add(continued, m);
-        gaps_close(continued, m->firing.episode.from_mono_ms);
+        if (!member_is_bystander(m))
+            gaps_close(continued, m->firing.episode.from_mono_ms);
         return continued;
     }
     if (forced_alerts_match_exactly(previous, m))
@@ -483,6 +497,8 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         add_member(g, i, m, out);
     }
     episodes_follow_end(g, m, i->ends.notified);
+    if (over && i == last)
+        suppressed_note_return(g, m);
     if (!incident_has_ack(i))
         m->joined = (struct episode_id){m->s.epoch, m->s.episode};
     incident_alerts_changed(g, i);
@@ -505,6 +521,13 @@ struct incident *incident_for_resolved_member(struct global *g, struct member *m
     return i;
 }
 
+static bool may_end_doubt(const struct member *m)
+{
+    if (m->s.firing || member_is_bystander(m))
+        return false;
+    return m->incident->activity.has_doubts && m->incident->resolved && !m->incident->forced;
+}
+
 /* Checks, after a member has changed, whether the incident is now resolved. */
 static void review_end(struct global *g, struct member *m, enum member_change change,
                        struct out *out)
@@ -513,8 +536,7 @@ static void review_end(struct global *g, struct member *m, enum member_change ch
     if (!m->holds_open)
         m->gaps = m->incident->ends.gaps;
     /* The last replica has resolved the alert, so the resolve counts from now. */
-    if (change == MEMBER_REFRESHED && !m->s.firing && m->incident->activity.has_doubts &&
-        m->incident->resolved && !m->incident->forced)
+    if (change == MEMBER_REFRESHED && may_end_doubt(m))
         m->incident->resolved_mono_ms =
             max_i64(m->incident->resolved_mono_ms, m->firing.episode.to_mono_ms);
     if (change == MEMBER_RESOLVED)
@@ -563,6 +585,8 @@ void incident_on_past_episode(struct global *g, struct member *m, const struct m
 
     if (m->incident == NULL || m->incident->resolved || !m->firing.overtook_resolve)
         return;
+    if (member_is_bystander(m))
+        return;
     if (row->gap_in_doubt)
         episode.from_mono_ms -= row->gap_ms;
     gaps_add_episode(m->incident, episode);
@@ -585,10 +609,23 @@ static void note_stop(const struct global *g, struct member *m)
     }
 }
 
+static bool needs_incident(const struct member *m)
+{
+    if (!m->holds_open)
+        return false;
+    return m->incident == NULL ||
+           (incident_holds_bystanders(m->incident) && !member_is_left_out(m));
+}
+
 void incident_on_member(struct global *g, struct member *m, enum member_change change,
                         struct out *out)
 {
+    bool has_stopped = m->held && !m->holds_open, has_new_standing;
+
     (void)global_silences_apply(g, m);
+    if (change == MEMBER_OPENED)
+        m->suppression.spans_gap = false;
+    has_new_standing = m->holds_open && standing_update(g, m);
     if (m->incident != NULL && m->holds_open)
         urgency_add_alert(g, m->incident, m);
     note_stop(g, m);
@@ -606,10 +643,12 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     case MEMBER_UNSUPPRESSED:
     case MEMBER_REFRESHED:
     case MEMBER_SUPPRESSED:
-        if (m->incident == NULL && m->holds_open)
+        if (needs_incident(m))
             lifecycle_join(g, m, out);
         break;
     case MEMBER_RESOLVED:
+        if (has_stopped && member_is_bystander(m))
+            break;
         if (m->incident == NULL || (m->incident->resolved && !was_forced(g, m)))
             note_missed_firing(g, m, out);
         break;
@@ -624,6 +663,11 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
         named_note_member(g, m->incident, m);
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
+    if (has_stopped)
+        suppressed_resolve_after(g, m, out);
+    gaps_note_standings(g, m->incident);
+    if (has_new_standing) /* A global silence changes it without a row from the edge. */
+        member_put(g, m, out);
     /* A restart would lose a gap that waits for a throttled review. */
     if (throttle_applies(m->incident) && m->incident->firing_sites.n == 1 &&
         incident_has_ack(m->incident))
@@ -655,7 +699,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     node_modules(g)->lifecycle->counts.superseded++;
     lifecycle_resolve(g, old, "superseded", "a later occurrence of the incident is open", STR_EMPTY,
                       out);
-    subject = subject_of_incident(old);
+    subject = subject_of_successor(g, old);
     i = open_incident(g, d, &subject, out);
     if (old->system != NULL) {
         i->system = system_alert_new(old->system->labels, old->system->summary);

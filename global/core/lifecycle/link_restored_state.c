@@ -29,6 +29,17 @@ static void link_members(struct global *g)
     }
 }
 
+/* A suppression may have begun or ended while the node was down. */
+static void restore_standings(const struct global *g, struct incident *i, struct out *out)
+{
+    struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (standing_update(g, m))
+            member_put(g, m, out);
+    }
+}
+
 /* Only the last episode of each alert is stored, so the gaps before them count as closed. */
 static void restore_activity(const struct global *g, struct incident *i)
 {
@@ -39,7 +50,8 @@ static void restore_activity(const struct global *g, struct incident *i)
         /* A report that was released at an unknown time must not count as firing until now. */
         if (!m->s.firing || m->holds_open || m->ended_elsewhere_wall_ms > 0)
             gaps_note_member(g, i, m);
-        began_ms = max_i64(began_ms, m->firing.episode.from_mono_ms);
+        if (!member_is_bystander(m) && !m->suppression.spans_gap)
+            began_ms = max_i64(began_ms, m->firing.episode.from_mono_ms);
         m->gaps = (unsigned)min_i64(m->gaps, i->ends.gaps);
     }
     gaps_close(i, began_ms);
@@ -70,6 +82,7 @@ void incident_start(struct global *g, struct out *out)
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->owner.lap > 0)
             owner_apply_silences(g, i);
+        restore_standings(g, i, out);
         lifecycle_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
         incident_adopt_step(g, i);
@@ -86,6 +99,8 @@ void incident_start(struct global *g, struct out *out)
             pages_record_interrupted(g, i, out);
             followups_review(g, i, out);
             inhibition_restore(g, i);
+            if (incident_holds_bystanders(i))
+                incident_changed(g, i);
         } else {
             bool changed;
 

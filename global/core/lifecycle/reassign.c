@@ -67,6 +67,7 @@ void owner_apply_silences(const struct global *g, struct incident *i)
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         (void)global_silences_apply(g, m);
+        (void)standing_update(g, m);
         m->was_audible = !member_suppressed(m);
     }
 }

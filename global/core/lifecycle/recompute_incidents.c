@@ -12,6 +12,7 @@
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/sender_acks.h"
 #include "global/core/lifecycle/standby_hold.h"
+#include "global/core/lifecycle/suppressed_alerts.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/reconcile.h"
@@ -159,7 +160,9 @@ void incidents_escalate(struct global *g, struct out *out)
     while ((i = incident_pop_due(g)) != NULL) {
         int64_t decided_ms = owner_decided_mono(g, i);
 
-        if (decided_ms != 0)
+        if (incident_holds_bystanders(i))
+            incident_changed(g, i);
+        else if (decided_ms != 0)
             incident_due(g, i, decided_ms);
         else
             reconcile_wake_up(g, i, out);
@@ -170,6 +173,7 @@ void incidents_escalate(struct global *g, struct out *out)
  * on the results of the previous ones. */
 static void review(struct global *g, struct incident *i, struct out *out)
 {
+    suppressed_review(g, i, out);
     sender_acks_review(g, i, out);
     incident_review_gaps(g, i, out);
     owner_review(g, i, out);

@@ -29,6 +29,12 @@ static int64_t acked_wall_ms(const struct member *m)
     return acked > triggered ? acked : 0;
 }
 
+/* M9: a suppressed alert neither prevents nor ends the acknowledgement of the others. */
+static bool is_ignored(const struct member *m)
+{
+    return member_is_left_out(m) && m->incident->standings.firing[STANDING_UNSUPPRESSED] > 0;
+}
+
 static void acknowledge_if_complete(struct global *g, struct incident *i, struct out *out)
 {
     struct external_ack ack = {.comment = STR_EMPTY};
@@ -37,6 +43,8 @@ static void acknowledge_if_complete(struct global *g, struct incident *i, struct
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         int64_t wall_ms = member_is_from_sender(m) ? acked_wall_ms(m) : 0;
 
+        if (is_ignored(m))
+            continue;
         if (wall_ms == 0)
             return;
         if (wall_ms > ack.at_wall_ms)
@@ -59,8 +67,10 @@ static void revoke_if_triggered(struct global *g, struct incident *i, struct out
         any |= !a->revoked && str_starts(str_from(a->id), STR(SENDER_ACK_PREFIX));
     if (!any)
         return;
-    TAILQ_FOREACH (m, &i->holding, holding_link)
-        triggered = max_i64(triggered, trigger_wall_ms(m));
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (!is_ignored(m))
+            triggered = max_i64(triggered, trigger_wall_ms(m));
+    }
     (void)incident_revoke_foreign_acks(g, i, STR(SENDER_ACK_PREFIX), triggered, STR("sender"),
                                        "the sender triggered the alert again", out);
 }

@@ -25,6 +25,9 @@ static int64_t silenced_until_wall_ms(const struct global *g, const struct incid
         const struct silence *const *v;
         int64_t until_ms = 0;
 
+        if (m->edge_suppressed && !m->ignores_copy &&
+            !m->silenced) /* M9: the edge suppresses it. */
+            continue;
         for (size_t n = global_silences_match(g, m->s.labels, i->team, a, &v); n-- > 0;)
             until_ms = max_i64(until_ms, v[n]->ends_wall_ms);
         all_ms = min_i64(all_ms, until_ms);

@@ -241,6 +241,8 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
         ret->in.sites.thresholds = i->rule->on_sites;
         ret->in.sites.thresholds_n = i->rule->on_sites_n;
     }
+    if (ret->in.sites.thresholds_n > 0)
+        ret->in.sites.affected = incident_unsuppressed_site_count(i);
     if (scope == INPUT_WAKE_UP)
         add_wake_up_input(g, i, &ret->in);
     if (scope == INPUT_FOLLOWUPS && i->resolved)

@@ -223,7 +223,7 @@ static void report_pages(struct global *g, struct incident *i, const struct new_
                            str_from(severity_name(i->severity_paged)));
     else if (facts->rule == RULE_THRESHOLD)
         incident_add_entry(g, i, out, "threshold", STR_EMPTY,
-                           arena_fmt(out_arena(out), "%zu", i->sites.n));
+                           arena_fmt(out_arena(out), "%lu", i->sites_paged));
 }
 
 static bool record_fact(struct global *g, struct incident *i, const struct new_fact *fact,

@@ -524,7 +524,7 @@ static const struct dedup *still_firing_as(const struct global *g, const struct 
     d = dedup_find(g, any != NULL ? incident_key_of(g, any, a) : str_from(i->dedup_key));
     if (d != NULL && d->last == NULL)
         d = dedup_linked(g, d);
-    if (d == NULL || d->last == NULL)
+    if (d == NULL || d->last == NULL || d->last->standings.had_only_bystanders)
         return NULL;
     return (d->last != i ? !d->last->resolved
                          : i->forced && d->mirror_open && d->mirror_generation > i->generation)

@@ -137,6 +137,8 @@ void reconcile_schedule(struct global *g, struct incident *i)
     /* Support hours follow the wall clock, which may be corrected during a long wait. */
     if (due != TIME_NEVER && due > node_now(g).mono_ms + MS_PER_H && incident_is_low_urgency(g, i))
         due = node_now(g).mono_ms + MS_PER_H;
+    if (incident_holds_bystanders(i))
+        due = incident_bystanders_move_mono(g, i);
     incident_due(g, i, due);
 }
 
@@ -339,7 +341,8 @@ static void claim_for_responders(struct global *g, struct incident *i)
     if (i->at.step >= 0 || !requests_wait(&i->facts) || run_assignment(&i->facts) != NULL ||
         incident_gate(g, i) == GATE_OPEN || pager_role(g, i) != PAGER_SELF)
         return;
-    facts_begin_before_policy(&i->facts, node_now(g).wall_ms, incident_severity(g, i), i->sites.n);
+    facts_begin_before_policy(&i->facts, node_now(g).wall_ms, incident_severity(g, i),
+                              incident_unsuppressed_site_count(i));
     i->claim = CLAIM_HERE;
     incident_start_timers(g, i);
     incident_changed(g, i);

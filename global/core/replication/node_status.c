@@ -229,8 +229,8 @@ static void add_body(struct buf *b, struct global *g)
     JSON_PUT(&w, KV_HEX("owners", node_config(g)->root_ownership_hash),
              KV_HEX("streams", streams_hash(g)));
     capabilities_write(&w, CAN_SNOOZE | CAN_MANUAL_INCIDENTS | CAN_OUTRANK | CAN_PROBE |
-                               CAN_LINK_PAGE | CAN_ABRIDGED_MIRRORS | CAN_MESSAGE_LINKS |
-                               CAN_PARTIAL_MIRRORS);
+                               CAN_LEAVE_SUPPRESSED | CAN_LINK_PAGE | CAN_ABRIDGED_MIRRORS |
+                               CAN_MESSAGE_LINKS | CAN_PARTIAL_MIRRORS);
     add_contact(&w, g);
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {

@@ -281,7 +281,9 @@ struct firing member_firing(const struct member *m)
                            .first = m->firing.first,
                            .last = m->firing.last,
                            .first_starts_wall_ms = unique_start(m, m->firing.first_starts_wall_ms),
-                           .last_starts_wall_ms = unique_start(m, m->s.starts_wall_ms)};
+                           .last_starts_wall_ms = unique_start(m, m->s.starts_wall_ms),
+                           .suppressed_until_wall_ms =
+                               member_is_left_out(m) ? TIME_NEVER : m->suppression.ended_wall_ms};
 }
 
 bool member_continues_peer(const struct global *g, const struct member *m,

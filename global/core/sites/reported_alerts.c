@@ -1,6 +1,7 @@
 #include "global/core/sites/reported_alerts.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/core/escalation/stale_state.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
@@ -467,6 +468,20 @@ static struct str row_key(const struct member *m, char *b, size_t size)
 
 #define MEMBER_KEY_SIZE (STREAM_UUID_MAX + 1 + 16 + 1)
 
+/* An older release would never page for a firing alert in a resolved incident. It finds no incident
+ * in such a row, and opens one. */
+static void put_incident(struct json_writer *w, const struct member *m)
+{
+    bool is_left = m->holds_open && member_is_bystander(m) && m->suppression.spans_gap;
+
+    json_put_str(w, is_left ? "left_in" : "incident", incident_id_of(m));
+    json_put_flag(w, "spans_gap", m->suppression.spans_gap);
+    if (member_is_left_out(m))
+        json_put_u64(w, "standing", m->suppression.standing);
+    if (m->suppression.ended_wall_ms != 0)
+        json_put_i64(w, "unsuppressed_ms", m->suppression.ended_wall_ms);
+}
+
 void member_put(const struct global *g, struct member *m, struct out *out)
 {
     char key[MEMBER_KEY_SIZE];
@@ -479,8 +494,8 @@ void member_put(const struct global *g, struct member *m, struct out *out)
     json_put_u64(&w, "epoch", m->s.epoch);
     member_row_write(&w, &m->s);
     JSON_PUT(&w, kv_bool("doubted", m->doubted), kv_bool("released", m->s.firing && !m->holds_open),
-             KV("order", m->changed_order), KV("changed_ms", m->changed_wall_ms),
-             KV("incident", incident_id_of(m)));
+             KV("order", m->changed_order), KV("changed_ms", m->changed_wall_ms));
+    put_incident(&w, m);
     if (m->joined.episode != m->s.episode || m->joined.epoch != m->s.epoch)
         JSON_PUT(&w, KV("joined_epoch", m->joined.epoch), KV("joined_episode", m->joined.episode));
     member_firing_write(&w, g, m);
@@ -549,6 +564,18 @@ int64_t members_tick(struct global *g, struct out *out)
 
 /* ---- restoring from the database ---- */
 
+static struct member_suppression read_suppression(const struct json_view *o)
+{
+    struct member_suppression ret = {.standing = STANDING_UNSUPPRESSED};
+    uint64_t standing = 0;
+
+    if (JSON_GET(o, NULL, INTO("standing", &standing), INTO("spans_gap", &ret.spans_gap),
+                 INTO("unsuppressed_ms", &ret.ended_wall_ms)) == 0 &&
+        standing < STANDINGS)
+        ret.standing = (enum standing)standing;
+    return ret;
+}
+
 static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
                            const struct json_view *o, struct arena *a)
 {
@@ -563,7 +590,8 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
     if (member_row_read(o, site, a, &state, &limits, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("order", &order),
                  INTO("changed_ms", &changed), INTO("doubted", &doubted),
-                 INTO("released", &released), INTO("incident", &incident)) < 0 ||
+                 INTO("released", &released), INTO("incident", &incident),
+                 INTO("left_in", &incident)) < 0 ||
         member_find(s, fp) != NULL)
         return false;
     state.epoch = joined_epoch = epoch;
@@ -576,6 +604,7 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
     m->joined.epoch = joined_epoch;
     m->joined.episode = joined_episode;
     m->changed_wall_ms = changed;
+    m->suppression = read_suppression(o);
     member_firing_restore(g, m, o);
     set_doubt(m, doubted && state.firing);
     m->holds_open = state.firing && !released;

@@ -64,12 +64,30 @@ struct page_wait {
     int64_t waited_ms, allowed_ms;
 };
 
+/* What a suppression means for a member's incident (M9). The values are stored. */
+enum standing {
+    STANDING_UNSUPPRESSED, /* This includes an alert that waits for group_wait. */
+    STANDING_SUPPRESSED,   /* The incident has been about the alert, whose run is paused. */
+    /* The alert has been suppressed since it joined the incident, or since the incident resolved.
+     */
+    STANDING_BYSTANDER,
+    STANDINGS
+};
+
+/* It belongs to incident/standing.c. A resolved member keeps its last values. */
+struct member_suppression {
+    enum standing standing;
+    bool spans_gap;        /* The incident has been resolved during the member's last episode. */
+    int64_t ended_wall_ms; /* When the last suppression ended, or 0. */
+};
+
 struct member {
     struct stream *stream; /* Determines the member's site. */
     uint64_t fp;
     struct member_state s;
     char *texts;
     struct member_firing firing;
+    struct member_suppression suppression;
     struct page_wait page_wait;
     /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
     bool doubted;
@@ -184,6 +202,18 @@ bool member_is_from_sender(const struct member *m);
 static inline bool member_suppressed(const struct member *m)
 {
     return m->silenced || (m->edge_suppressed && !m->ignores_copy);
+}
+
+/* Returns whether pages and answers leave the alert out (M9). Unlike member_suppressed, it is false
+ * during group_wait, and keeps its value after the alert has resolved. */
+static inline bool member_is_left_out(const struct member *m)
+{
+    return m->suppression.standing != STANDING_UNSUPPRESSED;
+}
+
+static inline bool member_is_bystander(const struct member *m)
+{
+    return m->suppression.standing == STANDING_BYSTANDER;
 }
 
 /* Returns the cause of the suppression that the edge has reported, or "" if it has ended. */

@@ -117,12 +117,14 @@ static const struct json_field details[] = {
     JSON_FIELD(struct message_fact, "lap", lap, .optional = true),
     JSON_FIELD(struct message_fact, "gaps", gaps, .optional = true),
     JSON_FIELD(struct message_fact, "failed", failed, .optional = true),
+    JSON_FIELD(struct message_fact, "omits_ms", firings.omits_wall_ms, .optional = true),
 };
 
 static void write_message(struct json_writer *w, const struct message_fact *m, bool with_firings)
 {
     bool with_rows = with_firings && m->firings.rows.n > 0;
-    bool with_details = with_rows || m->owner > 0 || m->lap > 0 || m->gaps > 0 || m->failed;
+    bool is_first_run = m->owner == 0 && m->lap == 0 && m->gaps == 0;
+    bool with_details = with_rows || !is_first_run || m->failed || m->firings.omits_wall_ms != 0;
 
     json_open_array(w);
     json_add_str(w, str_from(m->recipient));
@@ -197,6 +199,7 @@ void message_facts_read(const struct json_view *o, struct message_facts *l)
             stream_cursors_read(rest != NULL ? json_view_find(rest, STR("rows")) : NULL,
                                 &firings.rows);
         }
+        firings.omits_wall_ms = m.firings.omits_wall_ms;
         m.firings = firings;
         if (is_valid)
             (void)add(l, &m);

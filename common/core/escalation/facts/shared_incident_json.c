@@ -78,6 +78,7 @@ static const struct json_field answer_fields[] = {
     JSON_FIELD(struct ack, "message_at_ms", message_wall_ms, .optional = true),
     JSON_FIELD(struct ack, "gaps", gaps, .optional = true),
     JSON_FIELD(struct ack, "only_extends", only_extends, .optional = true),
+    JSON_FIELD(struct ack, "omits_ms", firings.omits_wall_ms, .optional = true),
 };
 
 /* ---- writing ---- */
@@ -96,6 +97,8 @@ static bool is_covered_by_other_ack(const struct shared_incident *i, const struc
 {
     VEC_EACH (&i->acks, const struct ack, b) {
         if (b->revoked || !b->bounded || !replaces(b, a))
+            continue;
+        if (b->firings.omits_wall_ms != 0) /* M9: its cursors do not cover all their rows. */
             continue;
         if (stream_cursors_has_all(&b->firings.rows, &a->firings.rows))
             return true;

@@ -1,0 +1,174 @@
+#include "global/core/lifecycle/suppressed_alerts.h"
+
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/node_status.h"
+
+/* An older release keeps the incident open, and the nodes must agree on its generation. */
+static bool has_older_peer(const struct global *g)
+{
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
+            !node_status_supports(g, name, CAN_LEAVE_SUPPRESSED))
+            return true;
+    }
+    return false;
+}
+
+static void set_aside(const struct global *g, struct member *m)
+{
+    standing_set(g, m, STANDING_BYSTANDER);
+    m->suppression.spans_gap = true;
+    m->gaps = m->incident->ends.gaps;
+}
+
+/* ---- resolving ---- */
+
+static bool may_resolve(const struct incident *i)
+{
+    if (i->resolved || TAILQ_EMPTY(&i->holding))
+        return false;
+    if (i->standings.firing[STANDING_UNSUPPRESSED] > 0)
+        return false;
+    /* R7: a request overrides the suppression of the alerts that it is about. */
+    return incident_involved_count(i) == 0 || !incident_has_open_request(i);
+}
+
+static void resolve(struct global *g, struct incident *i, struct out *out)
+{
+    struct member *m;
+
+    lifecycle_resolve(g, i, "resolved", "all unsuppressed alerts are resolved", STR_EMPTY, out);
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        bool is_stored = member_is_bystander(m) && m->suppression.spans_gap;
+
+        set_aside(g, m);
+        if (!is_stored)
+            member_put(g, m, out);
+    }
+}
+
+static bool fires_at_peer(const struct member *m)
+{
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
+        if (p->held && p->incident == m->incident)
+            return true;
+    }
+    return false;
+}
+
+void suppressed_resolve_after(struct global *g, const struct member *m, struct out *out)
+{
+    struct incident *i = m->incident;
+
+    if (member_is_bystander(m) || !may_resolve(i) || has_older_peer(g))
+        return;
+    /* M5: a suppression by itself only pauses the run. */
+    if (incident_involved_count(i) > 0 && (member_is_left_out(m) || fires_at_peer(m)))
+        return;
+    resolve(g, i, out);
+}
+
+void suppressed_follow_resolve(struct global *g, struct incident *i, const struct incident *remote,
+                               struct out *out)
+{
+    /* The incident has reopened since that resolve. */
+    if (remote->ends.gaps < i->ends.gaps || facts_step_cmp(&remote->facts, &i->facts) < 0)
+        return;
+    if (!may_resolve(i))
+        return;
+    gaps_close(i, past_wall_to_mono(g, incident_end_wall_ms(remote)));
+    resolve(g, i, out);
+}
+
+/* ---- alerts that begin to fire under a suppression ---- */
+
+/* Otherwise, no one is affected if the incident reopens. */
+static bool has_concerned_anyone(const struct incident *i)
+{
+    return i->at.step >= 0 || i->at.lap > 0 || i->acks.n > 0;
+}
+
+bool suppressed_stays_aside(const struct global *g, const struct incident *i,
+                            const struct member *m)
+{
+    if (!standing_is_suppressed(m) || !has_concerned_anyone(i) || has_older_peer(g))
+        return false;
+    /* R7: an unanswered request outlasts a gap of its alert. */
+    return m->incident != i || member_is_bystander(m) || !incident_has_open_request(i);
+}
+
+void suppressed_note_return(const struct global *g, struct member *m)
+{
+    if (!member_is_left_out(m) || m->incident->forced)
+        return;
+    if (m->incident->resolved)
+        set_aside(g, m);
+    else
+        standing_set(g, m,
+                     has_concerned_anyone(m->incident) ? STANDING_SUPPRESSED : STANDING_BYSTANDER);
+}
+
+/* ---- reviews ---- */
+
+/* R7: a request for an incident whose alerts are all suppressed is about all of them. */
+static void apply_request(struct global *g, struct incident *i, struct out *out)
+{
+    struct member *m;
+
+    if (incident_involved_count(i) > 0 || !incident_has_open_request(i))
+        return;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        standing_set(g, m, STANDING_SUPPRESSED);
+        member_put(g, m, out);
+    }
+}
+
+static struct member *first_unsuppressed(const struct incident *i)
+{
+    struct member *m = TAILQ_FIRST(&i->holding);
+
+    while (m != NULL && member_is_left_out(m))
+        m = TAILQ_NEXT(m, holding_link);
+    return m;
+}
+
+static void move_bystanders(struct global *g, struct incident *i, struct out *out)
+{
+    size_t left = i->members_n; /* If the generation is reused, each member moves to the end. */
+    struct member *m, *next;
+
+    i->standings.moved = (unsigned)incident_left_count(i);
+    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+        if (left-- == 0)
+            break;
+        if (!m->held)
+            continue;
+        incident_remove_member(m);
+        lifecycle_join(g, m, out);
+        member_put(g, m, out);
+    }
+}
+
+void suppressed_review(struct global *g, struct incident *i, struct out *out)
+{
+    if (!i->resolved)
+        apply_request(g, i, out);
+    /* A restart or a new holder has ended a suppression. */
+    while (incident_holds_bystanders(i) && i->standings.firing[STANDING_UNSUPPRESSED] > 0) {
+        struct member *m = first_unsuppressed(i);
+
+        incident_on_member(g, m, MEMBER_UNSUPPRESSED, out);
+        member_put(g, m, out);
+    }
+    if (incident_holds_bystanders(i) && incident_bystanders_move_mono(g, i) <= node_now(g).mono_ms)
+        move_bystanders(g, i, out);
+}

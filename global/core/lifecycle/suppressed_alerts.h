@@ -1,0 +1,27 @@
+/* Resolves an incident although suppressed alerts are still firing, and looks after them (rule M9).
+ *
+ * They stay in the resolved incident as bystanders (incident/standing.h). The end of a suppression
+ * within reopen_window reopens it. After that window, they move to the next generation. */
+#pragma once
+
+#include <stdbool.h>
+
+struct global;
+struct incident;
+struct member;
+struct out;
+
+/* Resolves the incident of a member that has just stopped firing, if the rest is suppressed. */
+void suppressed_resolve_after(struct global *g, const struct member *m, struct out *out);
+/* Resolves the incident because another node has, which may have seen other events first. */
+void suppressed_follow_resolve(struct global *g, struct incident *i, const struct incident *remote,
+                               struct out *out);
+
+/* Returns whether the firing member joins the resolved incident without reopening it. */
+bool suppressed_stays_aside(const struct global *g, const struct incident *i,
+                            const struct member *m);
+/* Sets the standing of a member that has begun to fire in an incident that was resolved. */
+void suppressed_note_return(const struct global *g, struct member *m);
+
+/* Reopens the incident or moves its bystanders if that is due, and applies requests to them. */
+void suppressed_review(struct global *g, struct incident *i, struct out *out);
