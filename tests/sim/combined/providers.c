@@ -138,6 +138,7 @@ static char *parse_webhook(struct world *w, struct message *m, const struct engi
     tocsin = json_object_object_get(o, "tocsin");
     digest = json_object_object_get(tocsin, "digest");
     m->mark = mark_named(text_at(tocsin, "possible_duplicate"));
+    m->reports_no_answer = str_eq_c(text_at(o, "notification_reason"), "no answer");
     m->is_digest = digest != NULL;
     if (digest == NULL) {
         parse_item(m, tocsin, json_object_object_get(o, "alerts"));

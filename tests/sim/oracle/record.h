@@ -183,6 +183,7 @@ struct message {
     enum delivery delivery;
     enum mark mark;
     bool is_digest, is_page;
+    bool reports_no_answer;    /* It notifies a user that their added responder has not answered. */
     bool is_unconfirmed;       /* The provider's response was lost. */
     unsigned incidents;        /* The incidents that it pages for, or reports as resolved. */
     unsigned subjects;         /* Also the incidents about which it has other news. */
