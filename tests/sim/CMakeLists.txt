@@ -1,5 +1,5 @@
 # The simulator links the production cores, but not the I/O layer.
-file(GLOB sim_sources CONFIGURE_DEPENDS *.c checks/*.c workloads/*.c oracle/*.c combined/*.c)
+file(GLOB sim_sources CONFIGURE_DEPENDS *.c checks/*.c workloads/*.c oracle/*.c combined/*.c twins/*.c)
 list(FILTER sim_sources EXCLUDE REGEX "/main\\.c$")
 add_library(sim_lib STATIC ${sim_sources})
 target_link_libraries(sim_lib PUBLIC edge_core global_core)

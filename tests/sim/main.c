@@ -5,6 +5,7 @@
 #include "tests/sim/bugs.h"
 #include "tests/sim/combined/combined.h"
 #include "tests/sim/parallel.h"
+#include "tests/sim/twins/twins.h"
 
 #include <getopt.h>
 #include <signal.h>
@@ -192,9 +193,10 @@ static uint64_t find_seed(enum bug bug, const struct bug_search *h)
     return 0;
 }
 
-static bool is_for_oracle(enum bug bug)
+/* Such a bug has no seed, and its checker is the name of the mode that tests it. */
+static bool has_own_mode(enum bug bug)
 {
-    return strcmp(bugs[bug].checker, "oracle") == 0;
+    return bugs[bug].seed == 0;
 }
 
 static void detect_bug_task(size_t i, void *row, const void *arg)
@@ -204,7 +206,7 @@ static void detect_bug_task(size_t i, void *row, const void *arg)
     bool *missed = row;
     uint64_t seed;
 
-    if (is_for_oracle(bug) || (h->bug != BUG_none && h->bug != bug))
+    if (has_own_mode(bug) || (h->bug != BUG_none && h->bug != bug))
         return;
     seed = find_seed(bug, h);
     *missed = seed == 0;
@@ -221,8 +223,9 @@ static int detect_bugs(const struct bug_search *h, size_t jobs)
     size_t n = BUGS - BUG_none - 1;
     bool *missed, ok;
 
-    if (h->bug != BUG_none && is_for_oracle(h->bug)) {
-        printf("only the oracle detects %s: see tests/sim/oracle/README.md\n", bugs[h->bug].name);
+    if (h->bug != BUG_none && has_own_mode(h->bug)) {
+        printf("only --%s detects %s: see tests/sim/%s/README.md\n", bugs[h->bug].checker,
+               bugs[h->bug].name, bugs[h->bug].checker);
         return 2;
     }
     missed = parallel_rows(n, sizeof(*missed));
@@ -345,7 +348,8 @@ static int usage(void)
 {
     printf("usage: sim [--seeds N] [--first N] [--seed N] [--trace] [--twice] [--no-faults]\n"
            "           [--cuts | --verdicts] [--marks] [--jobs N] [--bugs | --bug NAME]\n"
-           "       sim --oracle --help\n");
+           "       sim --oracle --help\n"
+           "       sim --twins --help\n");
     return 2;
 }
 
@@ -370,6 +374,8 @@ int main(int argc, char **argv)
 
     if (argc > 1 && strcmp(argv[1], "--oracle") == 0)
         return oracle_command(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "--twins") == 0)
+        return twins_command(argc - 1, argv + 1);
     while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
         if ((c == 'n' && !str_to_u64(str_from(optarg), &a.seeds)) ||
             ((c == 'f' || c == 's') && !str_to_u64(str_from(optarg), &a.first)) ||

@@ -31,6 +31,7 @@ void event_print(const struct event *e);
 /* Returns false, with a message on standard error, if the file is not a valid timeline. */
 bool timeline_read(const char *path, struct record *ret);
 struct record timeline_copy(const struct record *timeline);
+bool timeline_equals(const struct record *a, const struct record *b);
 void timeline_release(struct record *r);
 
 /* shrink.c: Removes from the timeline whatever `still_fails` does not need. That function returns

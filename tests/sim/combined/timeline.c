@@ -84,10 +84,15 @@ static const struct setting org_settings[] = {
     {0},
 };
 
+static unsigned value_of(const struct setting *s, const void *from)
+{
+    return *(const unsigned *)(const void *)((const char *)from + s->offset);
+}
+
 static void print_settings(const struct setting *settings, const void *from)
 {
     for (const struct setting *s = settings; s->name != NULL; s++) {
-        unsigned value = *(const unsigned *)(const void *)((const char *)from + s->offset);
+        unsigned value = value_of(s, from);
         const char *separator = "";
 
         if (value == 0)
@@ -240,6 +245,28 @@ struct record timeline_copy(const struct record *timeline)
     VEC_EACH (&timeline->events, const struct event, e)
         *VEC_PUSH(&copy.events) = *e;
     return copy;
+}
+
+static bool has_equal_settings(const struct setting *settings, const void *a, const void *b)
+{
+    for (const struct setting *s = settings; s->name != NULL; s++) {
+        if (value_of(s, a) != value_of(s, b))
+            return false;
+    }
+    return true;
+}
+
+bool timeline_equals(const struct record *a, const struct record *b)
+{
+    if (a->end != b->end || a->events.n != b->events.n)
+        return false;
+    for (size_t i = 0; i < a->events.n; i++) {
+        const struct event *x = &a->events.v[i], *y = &b->events.v[i];
+
+        if (x->t != y->t || x->verb != y->verb || !has_equal_settings(event_settings, x, y))
+            return false;
+    }
+    return has_equal_settings(org_settings, &a->org, &b->org);
 }
 
 void timeline_release(struct record *r)

@@ -1,0 +1,129 @@
+/* Compares the messages of two runs. This file knows no paging rule. */
+#include "tests/sim/twins/twins.h"
+
+/* An event is tied with a timer if moving it by this much changes the messages. The value is above
+ * the largest clock error, and below TOLERANCE_S. */
+#define TIE_S 3
+/* The delay that the inequality allows. Message times are rounded down, which can add a second. */
+#define ANSWERED_DELAY_MAX_S (30 + 1)
+/* A message this close to the end may have its counterpart after the end. */
+#define UNCOMPARED_END_S (TOLERANCE_S + 1)
+
+static bool is_about_story(const struct message *m)
+{
+    return HAS(m->incidents, STORY) || HAS(m->incidents, SUPPRESSED);
+}
+
+static bool is_alarm(const struct message *m)
+{
+    return (m->alarms | m->missing_edges | m->not_paged) != 0 || m->has_missed_alarm ||
+           m->has_other_alarm;
+}
+
+/* `shift` is the time that the earlier incident takes, whose messages are not compared. */
+static bool is_compared(const struct message *m, int shift)
+{
+    return m->t > shift && (is_about_story(m) || is_alarm(m));
+}
+
+static bool has_same_content(const struct message *a, const struct message *b)
+{
+    if (a->to != b->to || a->method != b->method)
+        return false;
+    return a->is_page == b->is_page && is_alarm(a) == is_alarm(b) &&
+           a->alerts[STORY] == b->alerts[STORY];
+}
+
+/* Marks the first unused message of `b` that corresponds to `m`. Returns false if there is none. */
+static bool use_counterpart(const struct message *m, const struct record *b, int shift,
+                            bool *is_used)
+{
+    for (size_t i = 0; i < b->messages.n; i++) {
+        const struct message *other = &b->messages.v[i];
+
+        if (is_used[i] || !is_compared(other, shift))
+            continue;
+        if (abs(other->t - shift - m->t) <= TOLERANCE_S && has_same_content(m, other)) {
+            is_used[i] = true;
+            return true;
+        }
+    }
+    return false;
+}
+
+static int first_difference(const struct record *a, const struct record *b, int shift)
+{
+    bool *is_used = xcalloc(b->messages.n + 1, sizeof(*is_used));
+    int64_t first = NEVER;
+
+    VEC_EACH (&a->messages, const struct message, m) {
+        if (is_compared(m, 0) && !use_counterpart(m, b, shift, is_used))
+            first = min_i64(first, m->t);
+    }
+    for (size_t i = 0; i < b->messages.n; i++) {
+        if (!is_used[i] && is_compared(&b->messages.v[i], shift))
+            first = min_i64(first, b->messages.v[i].t - shift);
+    }
+    free(is_used);
+    return first < a->end - UNCOMPARED_END_S ? (int)first : 0;
+}
+
+int pair_first_difference(const struct pair *p)
+{
+    return first_difference(runs_get(&p->plain), runs_get(&p->twin), p->shift);
+}
+
+/* Returns when a page first names the lasting failure to the engineer on call, or NEVER. */
+static int time_of_page(const struct pair *p, const struct record *run)
+{
+    VEC_EACH (&run->messages, const struct message, m) {
+        enum user on_call = run->org.handoff > 0 && m->t >= run->org.handoff ? BOB : ANN;
+
+        if (m->t >= p->fails_at && m->to == on_call && (m->alerts[STORY] & p->failing) != 0)
+            return m->t;
+    }
+    return NEVER;
+}
+
+int pair_missed_deadline(const struct pair *p)
+{
+    int alone = time_of_page(p, runs_get(&p->plain)), deadline = alone + ANSWERED_DELAY_MAX_S;
+
+    if (alone == NEVER) /* The inequality must not pass because both runs are silent. */
+        return p->plain.end;
+    return time_of_page(p, runs_get(&p->twin)) > deadline ? deadline : 0;
+}
+
+static bool moving_matters(const struct record *timeline, size_t event, int by, int at)
+{
+    struct record moved = timeline_copy(timeline);
+    int differs_at;
+
+    moved.events.v[event].t += by;
+    differs_at = first_difference(runs_get(timeline), runs_get(&moved), 0);
+    timeline_release(&moved);
+    return differs_at != 0 && abs(differs_at - at) <= TOLERANCE_S;
+}
+
+bool pair_has_tie(const struct pair *p, int at)
+{
+    for (size_t i = p->plain.events.n; i-- > 0;) {
+        int t = p->plain.events.v[i].t;
+
+        if (t < STORY_BEGINS_S || t > at + TOLERANCE_S)
+            continue;
+        if (moving_matters(&p->plain, i, -TIE_S, at) || moving_matters(&p->plain, i, TIE_S, at))
+            return true;
+    }
+    return false;
+}
+
+unsigned pair_count_messages(const struct pair *p, int from)
+{
+    const struct record *plain = runs_get(&p->plain);
+    unsigned n = 0;
+
+    VEC_EACH (&plain->messages, const struct message, m)
+        n += is_compared(m, 0) && m->t >= from;
+    return n;
+}
