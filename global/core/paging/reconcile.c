@@ -12,6 +12,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/duplicate_mark.h"
 #include "global/core/paging/followups.h"
+#include "global/core/paging/overdue_responders.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/pauses.h"
@@ -260,7 +261,7 @@ int64_t reconciler_next_ms(const struct global *g)
 
 static void review_at(struct global *g, struct incident *i, int64_t mono_ms)
 {
-    i->review_later = true;
+    i->review_later |= mono_ms != TIME_NEVER;
     node_modules(g)->reconciler->review_mono_ms = min_i64(reconciler_next_ms(g), mono_ms);
 }
 
@@ -409,6 +410,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
     if (!i->resolved && i->at.step >= 0) {
         announce_requests(g, i, out);
         watch_removed_receivers(g, i);
+        review_at(g, i, overdue_responders_review(g, i, out));
         update_terminal(g, i, out);
         if (i->terminal != NULL)
             named_review(g, i);
