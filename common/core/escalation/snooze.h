@@ -1,10 +1,11 @@
 /* A snooze is an acknowledgement with its own end. This module parses snooze requests and describes
  * snoozes, for both tiers and for tocsinctl.
  *
- * Both tiers apply the same rules:
- *   - The end of the newest snooze replaces the policy's ack_timeout.
+ * Both tiers apply the same rules to each firing (M3):
+ *   - The end of its snooze replaces the policy's ack_timeout.
+ *   - A later snooze can extend that end, and shortens it only if it covers nothing unanswered.
  *   - A plain acknowledgement before that end does not move it.
- *   - At that end, all acknowledgements that were given before it end too. */
+ *   - At that end, the other answers that cover the firing end too. */
 #pragma once
 
 #include "common/base/arena.h"

@@ -39,14 +39,59 @@ static bool is_snoozed(const struct ack *a, const struct member *m)
                               m->joined.episode);
 }
 
-static bool is_covered(const struct global *g, const struct incident *i, const struct member *m)
+static bool covers(const struct global *g, const struct incident *i, const struct ack *a,
+                   const struct member *m)
 {
+    if (ack_coverage_is_total(i, a))
+        return true;
+    /* A snooze stays in the list after its end if only the alerts of other answers are firing. */
+    if (a->snooze_ms > 0 && m->firing.began_mono_ms < ack_snooze_end_mono(a) && is_snoozed(a, m))
+        return true;
+    return !a->lapsed && (member_is_in_set(g, m, &a->firings) || older_ack_covers(g, a, m));
+}
+
+/* Without a snooze, all acks end together, so the first one that covers the alert stands for all.
+ */
+static uint64_t covering_acks(const struct global *g, const struct incident *i,
+                              const struct member *m)
+{
+    bool has_snooze = ack_list_has_snooze(&i->acks);
+    uint64_t ret = 0;
+
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (a->revoked)
+        if (a->revoked || !covers(g, i, a, m))
             continue;
-        if (ack_coverage_is_total(i, a) || (a->snooze_ms > 0 && is_snoozed(a, m)))
-            return true;
-        if (!a->lapsed && (member_is_in_set(g, m, &a->firings) || older_ack_covers(g, a, m)))
+        if (!has_snooze)
+            return ACKS_ALL;
+        ret |= ack_bit(&i->acks, a);
+    }
+    return ret;
+}
+
+static void set_covered(struct incident *i, struct member *m, uint64_t acks)
+{
+    ack_list_count_firing(&i->acks, m->answers, -1);
+    m->covered = acks != 0;
+    m->answers = (struct firing_answers){.acks = m->holds_open ? acks : 0,
+                                         .is_suppressed = member_suppressed(m)};
+    ack_list_count_firing(&i->acks, m->answers, 1);
+}
+
+bool member_is_in_gap(const struct global *g, const struct incident *i, const struct member *m)
+{
+    return !m->s.firing && m->gaps >= i->ends.notified &&
+           node_now(g).mono_ms - m->firing.episode.to_mono_ms < node_config(g)->reopen_window_ms;
+}
+
+bool ack_coverage_lacks_any(const struct global *g, const struct incident *i,
+                            const struct firing_set *firings)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (m->covered || !(m->holds_open || member_is_in_gap(g, i, m)))
+            continue;
+        if (member_is_in_set(g, m, firings))
             return true;
     }
     return false;
@@ -79,7 +124,7 @@ static void update_member(struct global *g, struct incident *i, struct member *m
 {
     bool needs_page;
 
-    m->covered = is_covered(g, i, m);
+    set_covered(i, m, covering_acks(g, i, m));
     needs_page = !m->covered && !member_suppressed(m) && incident_has_ack(i);
     if (!needs_page)
         m->firing.uncovered_mono_ms = 0;
@@ -105,7 +150,7 @@ void ack_coverage_update_member(struct global *g, struct incident *i, struct mem
 
 void ack_coverage_leave(struct member *m)
 {
-    m->covered = false;
+    set_covered(m->incident, m, 0);
     set_new(m->incident, m, false);
 }
 

@@ -31,6 +31,12 @@ void ack_coverage_review(struct global *g, struct incident *i);
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
+/* Returns whether the alert has resolved, but would continue its firing if it returned (M1). */
+bool member_is_in_gap(const struct global *g, const struct incident *i, const struct member *m);
+/* Returns whether any of the firings is unanswered, including those that are in a gap. */
+bool ack_coverage_lacks_any(const struct global *g, const struct incident *i,
+                            const struct firing_set *firings);
+
 /* Returns when the wait of NEW_ALERTS_WAIT_MS begins for an alert that has just become new. */
 int64_t new_alert_since_mono(const struct global *g, const struct member *m);
 /* Begins or continues that wait for the member's firing, and for its incident, which follows the

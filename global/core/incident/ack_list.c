@@ -20,12 +20,17 @@ void comment_set(char **to, struct str comment)
 
 const struct ack *ack_current_snooze(const struct incident *i)
 {
-    return ack_list_snooze(&i->acks);
+    return ack_list_next_snooze(&i->acks);
+}
+
+const struct ack *ack_announced_snooze(const struct incident *i)
+{
+    return ack_list_snoozes_all(&i->acks) ? ack_current_snooze(i) : NULL;
 }
 
 int64_t ack_snooze_end_wall_ms(const struct global *g, const struct ack *snooze)
 {
-    return node_now(g).wall_ms + (snooze->at_mono_ms + snooze->snooze_ms - node_now(g).mono_ms);
+    return node_now(g).wall_ms + (ack_snooze_end_mono(snooze) - node_now(g).mono_ms);
 }
 
 struct ack ack_new(struct str id, struct str user, int64_t at_wall_ms, struct str comment)

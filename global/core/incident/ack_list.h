@@ -23,8 +23,9 @@ void acks_note_users(const struct global *g, struct incident *i);
  * if the comment is empty. Frees the previous string. */
 void comment_set(char **to, struct str comment);
 
-/* Returns the snooze that determines when the incident's acks end, or NULL if there is none. This
- * is the newest active snooze, unless an active ack was given after its end. */
+/* Returns the snooze that ends next, or NULL. See ack_list_next_snooze. */
 const struct ack *ack_current_snooze(const struct incident *i);
+/* Returns the same snooze for a message, or NULL if some firings are only acknowledged. */
+const struct ack *ack_announced_snooze(const struct incident *i);
 /* Returns when the snooze ends, by this node's wall clock. */
 int64_t ack_snooze_end_wall_ms(const struct global *g, const struct ack *snooze);

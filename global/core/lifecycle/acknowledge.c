@@ -55,6 +55,8 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
         named_add_known(g, i, &a->firings);
     a->message_wall_ms = scope.sent_wall_ms;
     a->gaps = i->ends.gaps;
+    a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&i->acks) &&
+                      ack_coverage_lacks_any(g, i, &a->firings);
     a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
     /* An earlier message does not answer the current page about new alerts. */
     a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
@@ -112,7 +114,7 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
         NULL) /* Follow that request even if the clocks disagree. */
         at_wall_ms = max_i64(at_wall_ms, actions_last_request(&i->facts)->at_wall_ms);
     VEC_EACH (&i->acks, const struct ack, other) {
-        /* A full list evicts its oldest ack, and only the newest snooze counts, so make this ack
+        /* A full list evicts its oldest ack, and the order of snoozes matters, so make this ack
          * the newest even if the clocks disagree. */
         if (i->acks.n >= INCIDENT_ACKS_MAX || (snooze_ms > 0 && !other->revoked))
             at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));

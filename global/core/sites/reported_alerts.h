@@ -11,6 +11,7 @@
 
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/core/escalation/facts/shared_incident.h"
 #include "common/core/model/labels.h"
 #include "global/core/sites/episodes.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -119,7 +120,8 @@ struct member {
     bool ignores_copy;
     struct episode_id joined; /* The episode with which the member first joined its incident. */
     bool covered;             /* An ack of the incident covers this alert. */
-    bool new_alerts;          /* The member is counted in its incident's new_alerts.n. */
+    struct firing_answers answers; /* How the groups of the incident's acks count it. */
+    bool new_alerts;               /* The member is counted in its incident's new_alerts.n. */
     /* The member was carried over from the previous incident, and another edge had already reported
      * its alert as resolved. Only the member's own edge has not reported that yet. */
     bool carried_over;

@@ -147,11 +147,11 @@ static struct str record_id(const struct button_press *p, const struct incident 
 static void add_snooze(struct global *g, struct incident *i, struct external_ack ack,
                        struct out *out)
 {
-    const struct ack *previous = ack_current_snooze(i);
-
-    /* Only the newest snooze counts, so make this one newer even if the clocks disagree. */
-    if (previous != NULL && previous->at_wall_ms < INT64_MAX)
-        ack.at_wall_ms = max_i64(ack.at_wall_ms, previous->at_wall_ms + 1);
+    /* The order of snoozes matters, so make this one the newest even if the clocks disagree. */
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && a->snooze_ms > 0 && a->at_wall_ms < INT64_MAX)
+            ack.at_wall_ms = max_i64(ack.at_wall_ms, a->at_wall_ms + 1);
+    }
     ack.snooze_ms = node_config(g)->buttons.snooze_ms;
     incident_acknowledge_external(g, i, &ack, out);
 }

@@ -144,7 +144,7 @@ static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
                               const struct incident *i, enum write_outcome outcome, struct out *out)
 {
     const struct ack *snooze =
-        i != NULL && outcome != WRITE_NOT_STORED ? ack_current_snooze(i) : NULL;
+        i != NULL && outcome != WRITE_NOT_STORED ? ack_announced_snooze(i) : NULL;
     const char *more = "", *snoozed = "";
 
     if (outcome == WRITE_NOT_STORED)

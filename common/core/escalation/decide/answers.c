@@ -28,7 +28,7 @@ bool answers_precede_gap(const struct shared_incident *facts)
         if (!a->revoked && !a->outlived)
             return false;
     }
-    return answers_exist(facts) && ack_list_snooze(&facts->acks) == NULL;
+    return answers_exist(facts) && !ack_list_snoozes_all(&facts->acks);
 }
 
 bool answers_precede_end(const struct shared_incident *facts)
@@ -40,24 +40,55 @@ bool answers_precede_end(const struct shared_incident *facts)
     return answers_precede_gap(facts);
 }
 
-/* R6: ack_timeout counts from the newest answer, and the end of a snooze takes precedence. Neither
- * matters while the policy is paging for uncovered firings. */
-int64_t rule_answers_expire(const struct run_state *in)
+/* M3, R6: returns the end of the answers for a firing that `acks` cover. That is the end of its
+ * snooze, or else ack_timeout after the incident's newest answer. */
+static int64_t expiry_of(const struct ack_list *l, uint64_t acks, int64_t timeout_ms)
 {
-    const struct shared_incident *facts = in->facts;
-    const struct ack *snooze = ack_list_snooze(&facts->acks);
-    bool pages_acker = facts->at.to_acker && !facts->at.to_assignee && answers_exist(facts);
-    int64_t newest_ms = 0;
+    const struct ack *snooze = ack_list_snooze_of(l, acks);
+    int64_t newest_ms = INT64_MIN;
 
-    if (in->firings.is_resolved || !(answers_stop_run(facts) || pages_acker))
-        return NOT_DUE;
     if (snooze != NULL)
-        return snooze->at_mono_ms + snooze->snooze_ms;
-    VEC_EACH (&facts->acks, const struct ack, a) {
+        return ack_snooze_end_mono(snooze);
+    VEC_EACH (l, const struct ack, a) {
         if (!a->revoked)
             newest_ms = max_i64(newest_ms, a->at_mono_ms);
     }
-    return in->policy.ack_timeout_ms > 0 ? newest_ms + in->policy.ack_timeout_ms : NOT_DUE;
+    return timeout_ms > 0 ? newest_ms + timeout_ms : NOT_DUE;
+}
+
+/* R6: no answer expires while the policy is escalating for other firings. */
+static bool answers_may_expire(const struct run_state *in)
+{
+    const struct shared_incident *facts = in->facts;
+
+    if (in->firings.is_resolved || !answers_exist(facts))
+        return false;
+    if (answers_stop_run(facts) || (facts->at.to_acker && !facts->at.to_assignee))
+        return true;
+    /* M3: after a finished run, the end of an answer pages only for the answer's own firings. */
+    if (!ack_list_covers_unsuppressed(&facts->acks))
+        return false;
+    return !in->step.has_pages_left && !rule_successor(in).exists;
+}
+
+/* M3, M9: the first end that concerns an unsuppressed firing counts. Without such a firing, the
+ * answers stay until the last end, because each firing may return before its own. */
+int64_t rule_answers_expire(const struct run_state *in)
+{
+    const struct ack_list *l = &in->facts->acks;
+    int64_t first_ms = NOT_DUE, last_ms;
+
+    if (!answers_may_expire(in))
+        return NOT_DUE;
+    last_ms = expiry_of(l, ACKS_ALL, in->policy.ack_timeout_ms);
+    VEC_EACH (&l->groups, const struct answered_group, group) {
+        int64_t ms = expiry_of(l, group->by.acks, in->policy.ack_timeout_ms);
+
+        last_ms = max_i64(last_ms, ms);
+        if (!group->by.is_suppressed)
+            first_ms = min_i64(first_ms, ms);
+    }
+    return min_i64(first_ms, last_ms);
 }
 
 /* R6: an acknowledgement ends with its firings, or one reopen_window after a shorter gap. */
@@ -102,13 +133,57 @@ static void cancel_stopped_pages(const struct decide_input *in, struct new_facts
     }
 }
 
-static void end_all_answers(const struct decide_input *in, struct new_facts *ret)
+/* M3: a snooze stays while its alerts are in a gap, unless one of the ending snoozes replaced it.
+ */
+static bool is_running_snooze(const struct decide_input *in, const struct ack *a, uint64_t ending)
 {
+    const struct ack_list *l = &in->facts->acks;
+
+    return ack_list_snooze_of(l, ending | ack_bit(l, a)) == a &&
+           ack_snooze_end_mono(a) > in->now_ms;
+}
+
+/* M3: returns the answers that stay in effect, because they cover no firing that is due for a page.
+ * If `are_outlived` is set, that page is due for every firing that is not snoozed. */
+static uint64_t lasting_answers(const struct decide_input *in, bool are_outlived)
+{
+    const struct ack_list *l = &in->facts->acks;
+    int64_t timeout_ms = in->policies[in->facts->at.phase].ack_timeout_ms;
+    uint64_t ending = 0, lasting = 0;
+
+    if (!ack_list_covers_unsuppressed(l))
+        return 0;
+    VEC_EACH (&l->groups, const struct answered_group, group) {
+        bool is_outlived = are_outlived && ack_list_snooze_of(l, group->by.acks) == NULL;
+
+        if (is_outlived || expiry_of(l, group->by.acks, timeout_ms) <= in->now_ms)
+            ending |= group->by.acks;
+        else
+            lasting |= group->by.acks;
+    }
+    VEC_EACH (l, const struct ack, a) {
+        if (is_running_snooze(in, a, ending))
+            lasting |= ack_bit(l, a);
+    }
+    return lasting & ~ending;
+}
+
+/* Ends all answers except `lasting`. Returns whether one of those has ended the current run. */
+static bool end_other_answers(const struct decide_input *in, uint64_t lasting,
+                              struct new_facts *ret)
+{
+    bool stays_ended = false;
+
     cancel_stopped_pages(in, ret);
     VEC_EACH (&in->facts->acks, const struct ack, a) {
-        if (!a->revoked)
+        if (a->revoked)
+            continue;
+        if ((lasting & ack_bit(&in->facts->acks, a)) == 0)
             end_answer(in, a, ret);
+        else if (a->lap >= in->facts->at.lap)
+            stays_ended = true;
     }
+    return stays_ended;
 }
 
 /* R6: an escalation or a reassignment also ends the answers that a partition kept from it. */
@@ -138,16 +213,25 @@ void rule_removed_user(const struct decide_input *in, struct new_facts *ret)
     }
 }
 
-/* M4: no run begins if one has been paging for other firings since the incident reopened. */
-void rule_end_outlived_answers(const struct decide_input *in, struct new_facts *ret)
+/* M3, M4: outlived answers begin a run, unless one is still paging for other firings. */
+static bool outlived_answers_begin_run(const struct decide_input *in)
 {
     const struct position *at = &in->facts->at;
 
+    if (is_answered(in) || (at->to_acker && !at->to_assignee))
+        return true;
+    if (!in->run_has_finished)
+        return false;
+    return in->step_began_ms < in->firings.reopened_ms ||
+           ack_list_covers_unsuppressed(&in->facts->acks);
+}
+
+void rule_end_outlived_answers(const struct decide_input *in, struct new_facts *ret)
+{
     if (in->facts->acks.n == 0 || decide(in).answers_outlived_ms > in->now_ms)
         return;
-    end_all_answers(in, ret);
-    if (is_answered(in) || (at->to_acker && !at->to_assignee) ||
-        (in->run_has_finished && in->step_began_ms < in->firings.reopened_ms))
+    (void)end_other_answers(in, lasting_answers(in, true), ret);
+    if (outlived_answers_begin_run(in))
         add_fact(ret, FACT_RESET)->reset.begins_run = true;
 }
 
@@ -155,6 +239,8 @@ void rule_end_expired_answers(const struct decide_input *in, struct new_facts *r
 {
     if (in->facts->acks.n == 0 || decide(in).answers_expire_ms > in->now_ms)
         return;
-    end_all_answers(in, ret);
+    /* Leave the run that a lasting answer has ended, or the firings would wait like new ones. */
+    if (end_other_answers(in, lasting_answers(in, false), ret))
+        add_fact(ret, FACT_RESET)->reset.begins_run = true;
     add_fact(ret, FACT_RESTART)->restart.skip = STR_EMPTY;
 }

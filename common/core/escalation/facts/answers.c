@@ -4,6 +4,8 @@
 
 #include "common/base/vec.h"
 
+#include <assert.h>
+
 /* Removes one revoked ack to make room. This is safe because anyone who was notified of the ack has
  * also been notified of its revocation, or will be by another node. */
 static void evict_revoked(struct incident_facts *f)
@@ -17,27 +19,39 @@ static void evict_revoked(struct incident_facts *f)
     }
 }
 
-/* Makes room in a list that is full of active acks. Removes the oldest ack other than the current
- * snooze and adds its coverage to another one, so all nodes keep the same acks. Returns false, and
- * removes nothing, if the new ack is older than the one that would be removed. */
+/* Returns the oldest snooze or plain ack other than `except` and the longest snooze, or NULL. */
+static struct ack *oldest_of_kind(struct incident_facts *f, bool is_snooze,
+                                  const struct ack *except)
+{
+    const struct ack *longest = ack_list_snooze(&f->acks);
+    struct ack *ret = NULL;
+
+    VEC_EACH (&f->acks, struct ack, a) {
+        if (a == except || a == longest || (a->snooze_ms > 0) != is_snooze)
+            continue;
+        if (ret == NULL || ack_cmp(a, ret) < 0)
+            ret = a;
+    }
+    return ret;
+}
+
+/* Makes room in a list that is full of active acks. Merges the two oldest plain acks, or else the
+ * two oldest snoozes, so all nodes keep the same acks and no further firing becomes snoozed.
+ * Returns false, and removes nothing, if the new ack is older than the one that would be removed.
+ */
 static bool evict_oldest(struct incident_facts *f, const struct ack *added)
 {
-    const struct ack *snooze = ack_list_snooze(&f->acks);
-    size_t oldest = snooze == &f->acks.v[0] ? 1 : 0, successor;
+    bool is_snooze = oldest_of_kind(f, false, oldest_of_kind(f, false, NULL)) == NULL;
+    struct ack *oldest = oldest_of_kind(f, is_snooze, NULL);
+    struct ack *successor = oldest_of_kind(f, is_snooze, oldest);
 
-    for (size_t n = 1; n < f->acks.n; n++) {
-        const struct ack *a = &f->acks.v[n];
-
-        if (a != snooze && ack_cmp(a, &f->acks.v[oldest]) < 0)
-            oldest = n;
-    }
-    if (ack_cmp(added, &f->acks.v[oldest]) <= 0)
+    assert(oldest != NULL && successor != NULL);
+    if (ack_cmp(added, oldest) <= 0)
         return false;
-    successor = oldest > 0 ? 0 : 1;
-    (void)firing_set_merge(&f->acks.v[successor].firings, &f->acks.v[oldest].firings);
-    f->acks.v[successor].bounded &= f->acks.v[oldest].bounded;
-    ack_clear(&f->acks.v[oldest]);
-    VEC_REMOVE(&f->acks, oldest);
+    (void)firing_set_merge(&successor->firings, &oldest->firings);
+    successor->bounded &= oldest->bounded;
+    ack_clear(oldest);
+    VEC_REMOVE(&f->acks, (size_t)(oldest - f->acks.v));
     return true;
 }
 

@@ -163,6 +163,111 @@ static void new_alerts_page_during_a_snooze(void **state)
     world_clear(&w);
 }
 
+/* ---- a second alert beside a snoozed one ---- */
+
+static void page_for_second_alert(struct world *w, unsigned seq)
+{
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = seq, .fp = 999, .episode = seq);
+    run(w, MS_PER_MIN);
+    assert_contains(last_page(w)->body, "new_alerts:1");
+}
+
+static void assert_next_restart_after(struct world *w, int64_t ms)
+{
+    size_t before = restarts(w);
+
+    run(w, ms - MS_PER_S);
+    assert_int_equal(restarts(w), before);
+    run(w, 2 * MS_PER_S);
+    assert_int_equal(restarts(w), before + 1);
+}
+
+/* The second alert is acknowledged or snoozed, before or after its page, in a small or large
+ * incident. */
+static void each_firing_keeps_its_own_end(void **state UNUSED)
+{
+    for (unsigned n = 0; n < 8; n++) {
+        bool is_snoozed = n & 1, is_paged = n & 2;
+        unsigned seq = 2, alerts = n & 4 ? 200 : 1;
+        struct world w;
+
+        setup(&w, ONE_NODE("ack_timeout: 3m, "));
+        for (; seq <= alerts; seq++)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq);
+        (void)snooze(&w, FOR("20m"));
+        if (is_paged) {
+            page_for_second_alert(&w, seq);
+        } else {
+            run(&w, MS_PER_MIN);
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq, .fp = 999, .episode = seq);
+        }
+        if (is_snoozed)
+            (void)snooze(&w, FOR("3m"));
+        else
+            (void)incident_action_as(&w, "bob", "ack");
+        world_restart(&w);
+        assert_next_restart_after(&w, 3 * MS_PER_MIN);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq + 1, .fp = 999, .episode = seq,
+                   .state = "resolved");
+        assert_true(incident_acked(newest(&w)));
+        assert_next_restart_after(&w, 16 * MS_PER_MIN - MS_PER_S);
+        world_clear(&w);
+    }
+}
+
+static void the_snooze_of_a_resolved_alert_can_only_extend_another(void **state UNUSED)
+{
+    for (int is_longer = 0; is_longer < 2; is_longer++) {
+        struct world w;
+
+        setup(&w, ONE_NODE(""));
+        (void)snooze(&w, FOR("10m"));
+        page_for_second_alert(&w, 2);
+        (void)snooze(&w, is_longer ? FOR("15m") : FOR("1m"));
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 999, .episode = 2, .state = "resolved");
+        assert_restart_after(&w, (is_longer ? 15 : 9) * MS_PER_MIN);
+        world_clear(&w);
+    }
+}
+
+static void a_snooze_that_ends_in_a_gap_pages_when_its_alert_returns(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, ONE_NODE(""));
+    (void)snooze(&w, FOR("2m"));
+    page_for_second_alert(&w, 2);
+    (void)incident_action_as(&w, "bob", "ack");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+    run(&w, 3 * MS_PER_MIN);
+    assert_int_equal(restarts(&w), 0);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .episode = 4);
+    run(&w, MS_PER_S);
+    assert_int_equal(restarts(&w), 1);
+    world_clear(&w);
+}
+
+static void a_snooze_pages_for_its_firings_after_another_run_has_finished(void **state UNUSED)
+{
+    for (int is_firing = 0; is_firing < 2; is_firing++) {
+        struct world w;
+
+        setup(&w, ONE_NODE("repeat: 0, on_exhausted: stop, "));
+        (void)snooze(&w, FOR("5h"));
+        page_for_second_alert(&w, 2);
+        if (!is_firing)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+        run(&w, 5 * MS_PER_H - MS_PER_MIN - MS_PER_S);
+        assert_non_null(newest(&w)->terminal);
+        assert_int_equal(restarts(&w), 0);
+        run(&w, 2 * MS_PER_S);
+        assert_int_equal(restarts(&w), is_firing);
+        world_clear(&w);
+    }
+}
+
+/* ---- gaps, other nodes and standby ---- */
+
 static void a_snooze_outlasts_a_flap(void **state)
 {
     struct world w;
@@ -342,6 +447,10 @@ int main(void)
         cmocka_unit_test(invalid_requests_are_rejected),
         cmocka_unit_test(only_another_snooze_moves_the_end),
         cmocka_unit_test(new_alerts_page_during_a_snooze),
+        cmocka_unit_test(each_firing_keeps_its_own_end),
+        cmocka_unit_test(the_snooze_of_a_resolved_alert_can_only_extend_another),
+        cmocka_unit_test(a_snooze_that_ends_in_a_gap_pages_when_its_alert_returns),
+        cmocka_unit_test(a_snooze_pages_for_its_firings_after_another_run_has_finished),
         cmocka_unit_test(a_snooze_outlasts_a_flap),
         cmocka_unit_test(matchers_select_acknowledged_incidents_too),
         cmocka_unit_test(an_older_edge_prevents_a_snooze),
