@@ -328,11 +328,12 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
 /* These recipients differ from `next` if a new run is due, because a request continues the old one.
  */
 static void add_escalates_to(struct json_writer *w, const struct global *g,
-                             const struct incident *i)
+                             const struct incident *i, struct str user)
 {
     struct incident_action d = {.n = 0};
     struct err err;
 
+    str_copy(d.by, sizeof(d.by), user);
     str_copy(d.what, sizeof(d.what), str_from(action_kind_name(ACTION_ESCALATED)));
     if (request_check(g, i, &d, &err) == 0)
         json_put_str(w, "escalates_to", str_from(d.recipients));
@@ -344,14 +345,15 @@ static void add_manual(struct json_writer *w, const struct system_alert *s)
     labels_put_json(w, "labels", s->labels);
 }
 
-void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i)
+void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i,
+                           struct str user)
 {
     if (system_alert_is_manual(i->system))
         add_manual(w, i->system);
     else if (i->system != NULL)
         labels_put_json(w, "alarm_labels", i->system->labels);
     add_next(w, g, i);
-    add_escalates_to(w, g, i);
+    add_escalates_to(w, g, i, user);
     escalation_forecast_put(w, g, i);
     site_contact_put_unreachable(w, g, &i, 1);
     if (!i->resolved && incident_has_ack(i))

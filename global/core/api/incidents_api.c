@@ -103,7 +103,7 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     struct json_writer *w = response_begin(out);
 
     incident_view_fields(w, g, i);
-    incident_view_details(w, g, i);
+    incident_view_details(w, g, i, r->who.user);
     json_put_str(w, "you", r->who.user);
     json_put_bool(w, "by_link", link_authenticated_request(g));
     json_put_bool(w, "called", requests_await_user(&i->facts, r->who.user));
