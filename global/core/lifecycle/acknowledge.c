@@ -18,7 +18,7 @@
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/answers.h"
-#include "global/core/paging/pages.h"
+#include "global/core/paging/reconcile.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/replication/snooze_support.h"
 #include "global/core/sites/reported_alerts.h"
@@ -87,7 +87,6 @@ static void apply_new_ack(struct global *g, struct incident *i, struct ack *answ
     ack_log(i, a, cause, out);
     incident_add_entry_once(g, i, out, "acknowledged", str_from(a->user), comment, id);
     incident_log(i, out, "acked");
-    pages_drop(g, i, "acked", out);
     incident_changed(g, i);
 }
 

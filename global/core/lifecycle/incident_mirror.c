@@ -207,14 +207,11 @@ static void share_step(struct global *g, struct incident *i, int64_t earlier_ms,
         i->resumed_mono_ms = 0;
 }
 
-/* Cancels the pages that new acks or revocations have made obsolete. */
-static void follow_acks(struct global *g, struct incident *i, bool was_acked, bool is_same_step,
-                        struct out *out)
+/* Applies new acks and revocations. The pages that a revoked ack had stopped do not resume. */
+static void follow_acks(struct global *g, struct incident *i, bool was_acked, bool is_same_step)
 {
     acks_note_users(g, i);
     ack_coverage_review(g, i);
-    if (!was_acked && incident_acked(i))
-        pages_drop(g, i, "acked", out);
     if (was_acked && !incident_has_ack(i) && is_same_step)
         facts_cancel_pending_pages(&i->facts);
 }
@@ -239,7 +236,7 @@ static unsigned merge_facts(struct global *g, struct incident *i, const struct i
     if (changes & SHARED_OWNER)
         owner_changed(g, i, team, out);
     if (changes & SHARED_ACKS)
-        follow_acks(g, i, was_acked, order <= 0, out);
+        follow_acks(g, i, was_acked, order <= 0);
     /* M4: the answer also ends a run that its node did not know yet. */
     if (!was_acked && incident_acked(i) && remote->at.lap < i->at.lap)
         facts_answers_end_run(&i->facts);
