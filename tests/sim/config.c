@@ -2,6 +2,7 @@
  * them. */
 #include "tests/sim/workloads/verdicts.h"
 
+#include "common/base/hash.h"
 #include "edge/core/config/config.h"
 #include "global/core/config/config.h"
 
@@ -179,12 +180,47 @@ static struct edge_config *config_routes(const struct sim *s)
     return c;
 }
 
-struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
+/* Parsing takes much of a short run, so a run begins with the snapshots of the previous run if its
+ * files are the same. A restart or a reload always gets a new snapshot. */
+static bool reuses_snapshots(const struct sim *s)
+{
+    return s->o.exact && s->events == 0;
+}
+
+static struct edge_config *parse_edge(struct str alertmanager, struct str federation)
 {
     struct config_report am, fed;
     struct edge_config *c = NULL;
+
+    config_report_init(&am, STR("alertmanager.yml"));
+    config_report_init(&fed, STR("federation.yml"));
+    if (edge_config_parse(alertmanager, &federation, MATCHER_FALLBACK, &c, &am, &fed) < 0) {
+        fail(&am);
+        fail(&fed);
+    }
+    config_report_clear(&am);
+    config_report_clear(&fed);
+    return c;
+}
+
+static struct edge_config *reuse_edge(int site, struct str alertmanager, struct str federation)
+{
+    static struct edge_config *snapshots[SIM_SITES_MAX];
+    static uint64_t hashes[SIM_SITES_MAX];
+    uint64_t hash = xxh64(alertmanager.p, alertmanager.n, xxh64(federation.p, federation.n, 0));
+
+    if (snapshots[site] == NULL || hashes[site] != hash) {
+        edge_config_unref(snapshots[site]);
+        snapshots[site] = parse_edge(alertmanager, federation);
+        hashes[site] = hash;
+    }
+    return edge_config_ref(snapshots[site]);
+}
+
+struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
+{
+    struct edge_config *c;
     struct buf a, f, routes CLEARED = BUF_EMPTY;
-    struct str fed_text;
 
     if (s->o.verdicts)
         return config_routes(s);
@@ -214,21 +250,14 @@ struct edge_config *config_edge(const struct sim *s, const struct sim_node *n)
         s->o.setup->add_standby_yml(&f, s);
     if (s->o.heartbeats)
         buf_add_str(&f, str_from(heartbeats_yml));
-    config_report_init(&am, STR("alertmanager.yml"));
-    config_report_init(&fed, STR("federation.yml"));
-    fed_text = buf_str(&f);
-    if (edge_config_parse(buf_str(&a), &fed_text, MATCHER_FALLBACK, &c, &am, &fed) < 0) {
-        fail(&am);
-        fail(&fed);
-    }
-    config_report_clear(&am);
-    config_report_clear(&fed);
+    c = reuses_snapshots(s) ? reuse_edge(n->index / s->edges_n, buf_str(&a), buf_str(&f))
+                            : parse_edge(buf_str(&a), buf_str(&f));
     buf_clear(&a);
     buf_clear(&f);
     return c;
 }
 
-struct global_config *config_global(const struct sim *s)
+static struct global_config *parse_global(const struct sim *s)
 {
     struct config_report report;
     struct global_config *c = NULL;
@@ -241,4 +270,20 @@ struct global_config *config_global(const struct sim *s)
         abort();
     config_report_clear(&report);
     return c;
+}
+
+struct global_config *config_global(const struct sim *s)
+{
+    static struct global_config *snapshot;
+    static uint64_t snapshot_hash;
+    uint64_t hash = xxh64(s->global_yml, strlen(s->global_yml), 0);
+
+    if (!reuses_snapshots(s))
+        return parse_global(s);
+    if (snapshot == NULL || snapshot_hash != hash) {
+        global_config_unref(snapshot);
+        snapshot = parse_global(s);
+        snapshot_hash = hash;
+    }
+    return global_config_ref(snapshot);
 }
