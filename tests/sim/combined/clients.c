@@ -189,7 +189,7 @@ void client_post(struct sim *s, const struct event *e)
         for (int replica = 0; replica <= (int)declared->pair; replica++) {
             struct origin o = {e->incident, (int)alert, replica};
 
-            if (e->verb <= RESOLVE && replica == 0)
+            if (e->verb <= RESOLVE && (replica == 0 || declared->lag == 0))
                 evaluate(s, o, e->nodes);
             else if (e->verb <= RESOLVE)
                 schedule(s, declared->lag, on_evaluate, o, e->nodes);
