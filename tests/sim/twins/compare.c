@@ -11,7 +11,7 @@
 
 static bool is_about_story(const struct message *m)
 {
-    return HAS(m->incidents, STORY) || HAS(m->incidents, SUPPRESSED);
+    return HAS(m->incidents, STORY) || HAS(m->incidents, SUPPRESSED) || m->reports_no_answer;
 }
 
 static bool is_alarm(const struct message *m)
@@ -28,7 +28,7 @@ static bool is_compared(const struct message *m, int shift)
 
 static bool has_same_content(const struct message *a, const struct message *b)
 {
-    if (a->to != b->to || a->method != b->method)
+    if (a->to != b->to || a->method != b->method || a->reports_no_answer != b->reports_no_answer)
         return false;
     return a->is_page == b->is_page && is_alarm(a) == is_alarm(b) &&
            a->alerts[STORY] == b->alerts[STORY];
@@ -100,6 +100,7 @@ static bool moving_matters(const struct record *timeline, size_t event, int by, 
     int differs_at;
 
     moved.events.v[event].t += by;
+    moved.end = (int)min_i64(moved.end, at + TOLERANCE_S + UNCOMPARED_END_S);
     differs_at = first_difference(runs_get(timeline), runs_get(&moved), 0);
     timeline_release(&moved);
     return differs_at != 0 && abs(differs_at - at) <= TOLERANCE_S;
@@ -124,6 +125,6 @@ unsigned pair_count_messages(const struct pair *p, int from)
     unsigned n = 0;
 
     VEC_EACH (&plain->messages, const struct message, m)
-        n += is_compared(m, 0) && m->t >= from;
+        n += is_about_story(m) && m->t >= from;
     return n;
 }

@@ -26,14 +26,7 @@ static void add_optional(struct pair *p, struct event e)
 
 /* ---- A suppressed host ---- */
 
-enum suppression {
-    EDGE_SILENCE,
-    GLOBAL_SILENCE,
-    MUTE_INTERVAL,
-    ACTIVE_INTERVAL,
-    EDGE_INHIBITION,
-    GLOBAL_INHIBITION
-};
+enum suppression { EDGE_SILENCE, GLOBAL_SILENCE, MUTE_INTERVAL, ACTIVE_INTERVAL, EDGE_INHIBITION };
 
 /* Removes the actions that would apply to the suppressed host by design. */
 static void restrict_actions(struct record *story)
@@ -78,9 +71,8 @@ static void add_suppression(struct pair *p, enum suppression way, int host)
         p->plain.org.mute_ends = p->twin.org.mute_ends = RUN_MAX_S;
         break;
     case EDGE_INHIBITION:
-    case GLOBAL_INHIBITION:
         declared.kind = KIND_SYMPTOM;
-        p->plain.org.edge_inhibition = p->twin.org.edge_inhibition = way == EDGE_INHIBITION;
+        p->plain.org.edge_inhibition = p->twin.org.edge_inhibition = 1;
         add_to_both(
             p, (struct event){
                    .verb = DECLARE, .incident = SOURCE, .team = TEAM_ROOT, .kind = KIND_CAUSE});
@@ -94,8 +86,9 @@ static void add_suppression(struct pair *p, enum suppression way, int host)
 }
 
 /* The host fails before or during the story, and may recover and fail again. */
-static void add_suppressed_host(struct pair *p, enum suppression way)
+static void build_suppressed(struct pair *p)
 {
+    enum suppression way = (enum suppression)draw_between(&p->rand, 0, EDGE_INHIBITION);
     int host = draw_member(&p->rand, alerts_of_sites(&p->plain.org));
     struct event e = {.t = 40, .verb = FIRE, .incident = SUPPRESSED, .alerts = ONE(host)};
 
@@ -111,15 +104,9 @@ static void add_suppressed_host(struct pair *p, enum suppression way)
     } while (draw_percent(&p->rand, e.verb == FIRE ? 80 : 40));
 }
 
-static void build_suppressed(struct pair *p)
-{
-    add_suppressed_host(p, (enum suppression)draw_between(&p->rand, 0, GLOBAL_INHIBITION));
-}
-
-/* An inhibition by the global tier does not last on standby (R1). */
 static void build_standby(struct pair *p)
 {
-    add_suppressed_host(p, (enum suppression)draw_between(&p->rand, 0, EDGE_INHIBITION));
+    build_suppressed(p);
     add_to_both(
         p, (struct event){
                .t = 50, .verb = CUT, .nodes = ONE(AMS_E1), .others = ONE(G1), .span = RUN_MAX_S});

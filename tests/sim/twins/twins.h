@@ -89,5 +89,5 @@ int pair_first_difference(const struct pair *p);
 int pair_missed_deadline(const struct pair *p);
 /* Returns whether a tie between an event and a timer decides a message at that time. */
 bool pair_has_tie(const struct pair *p, int at);
-/* Counts the messages of the plain run from that time on. */
+/* Counts the plain run's messages about the story from that time on. */
 unsigned pair_count_messages(const struct pair *p, int from);
