@@ -31,7 +31,7 @@ struct candidate {
     const struct spool_row *row;
     char id[STANDBY_ID_N + 1];
     struct standby_verdict global;
-    bool suppressed;
+    bool suppressed; /* This includes group_wait and holds, unlike standby_firing.suppressed. */
 };
 
 struct review {
@@ -96,8 +96,11 @@ static void add_pageable(const struct review *v, struct standby_incident *i,
         standby_defer(v->s, i, c->alert, due_ms, v->now);
     if (is_deferred(v, i, f, c) && !is_paged)
         due_ms = max_i64(due_ms, i->deferred_until_mono_ms);
-    i->seen.pageable++;
-    i->seen.oldest_pageable_mono_ms = min_i64(i->seen.oldest_pageable_mono_ms, f->since_mono_ms);
+    /* Pages lead with these alerts, so the last alert changes places with an answered one. */
+    i->firing.v[i->firing.n - 1] = i->firing.v[i->seen.pageable];
+    i->firing.v[i->seen.pageable++] = f->fp;
+    i->seen.oldest_pageable_mono_ms =
+        min_i64(i->seen.oldest_pageable_mono_ms, standby_firing_counts_since(f));
     i->seen.due_mono_ms = min_i64(i->seen.due_mono_ms, due_ms);
     i->seen.due_before_lapse |=
         max_i64(c->global.due_mono_ms, c->global.held_until_mono_ms) < v->s->lapsed_mono_ms;
@@ -175,13 +178,44 @@ static bool apply_separate_answer(const struct review *v, struct standby_inciden
     return true;
 }
 
+static enum standby_standing review_standing(const struct review *v, struct standby_incident *i,
+                                             const struct candidate *c)
+{
+    struct standby_firing *f;
+
+    if (!c->suppressed || !standby_row_is_suppressed(c->row))
+        return STANDBY_UNSUPPRESSED;
+    f = standby_firing_find(i, c->row->fp);
+    if (f != NULL && f->bystander && !f->ended)
+        standby_ack_review_firing(v->e, i, f, c->alert, v->now);
+    return standby_suppressed_standing(i, f, c->global.ack != NULL);
+}
+
+/* M9: the global tier does not know that the incident has resolved over the suppressed alert, which
+ * ended its answer. */
+static bool has_outlasted_global_answer(const struct review *v, const struct standby_firing *f,
+                                        const struct candidate *c)
+{
+    if (c->global.ack == NULL || !f->lapsed || f->unsuppressed_wall_ms == 0)
+        return false;
+    return standby_global_mono(v->s->global_state, c->global.ack->at_wall_ms) <
+           mono_of(f->unsuppressed_wall_ms, v->now);
+}
+
 static void add_alert(const struct review *v, struct standby_incident *i, struct candidate *c)
 {
-    struct standby_firing *f = standby_firing_observe(v->e, i, c->row);
+    struct standby_firing *f =
+        standby_firing_observe(v->e, i, c->row, review_standing(v, i, c), v->now);
+    struct standby_fingerprints *list = f->suppressed ? &i->suppressed : &i->firing;
 
-    *VEC_PUSH(&i->firing) = f->fp;
+    *VEC_PUSH(list) = f->fp;
     if (v->s->on || i->facts.paged.n > 0)
         alert_sharing_add(v->e, c->alert);
+    if (f->bystander)
+        return;
+    i->seen.involved++;
+    if (has_outlasted_global_answer(v, f, c))
+        c->global.ack = NULL;
     if (v->s->on && alert_label(c->alert, STR("dedup_key")).n > 0)
         apply_sender_ack(v, i, c);
     f->covered_separately = v->s->on && c->global.ack != NULL &&
@@ -191,8 +225,9 @@ static void add_alert(const struct review *v, struct standby_incident *i, struct
         (void)hold(v, c,
                    c->global.due_mono_ms == TIME_NEVER ? TIME_NEVER : c->global.held_until_mono_ms);
     i->seen.has_unsuppressed |= !c->suppressed;
-    i->seen.oldest_mono_ms = min_i64(i->seen.oldest_mono_ms, f->since_mono_ms);
-    i->seen.steady_mono_ms = min_i64(i->seen.steady_mono_ms, c->row->chain.steady_mono_ms);
+    i->seen.oldest_mono_ms = min_i64(i->seen.oldest_mono_ms, standby_firing_counts_since(f));
+    i->seen.steady_mono_ms =
+        min_i64(i->seen.steady_mono_ms, max_i64(c->row->chain.steady_mono_ms, f->joined_mono_ms));
     if (!review_coverage(v, i, f, c) && !c->suppressed)
         add_pageable(v, i, f, c);
     if (v->s->on && c->global.incident.n == STANDBY_ID_N &&
@@ -268,6 +303,7 @@ static void review_overflow_alert(const struct alert *a, int64_t since_mono_ms, 
     const struct spool_row row = {
         .fp = a->fp,
         .episode = episode,
+        .suppressed = cause,
         .first_seen_mono_ms = since_mono_ms,
         .starts_wall_ms = a->starts_wall_ms,
         .chain = {.steady_episode = episode, .steady_mono_ms = since_mono_ms}};
@@ -342,6 +378,9 @@ static void record_gap(const struct review *v, struct standby_incident *i)
     if (gap.notified &&
         standby_step_follows(v->e, i, min_i64(i->seen.oldest_mono_ms, i->ends_mono_ms)))
         facts_run_follows_gaps(&i->facts);
+    /* Bystanders alone have not used up a generation. */
+    if (!i->has_fired && !standby_has_record(i))
+        return;
     if (is_new &&
         (i->facts.forced ||
          !reopen_within_window(i->resolved_mono_ms, reopen_ms(v->e, v->s, i, v->now), v->now)))
@@ -392,14 +431,15 @@ static void update_incident(const struct review *v, struct standby_incident *i)
     } else if (i->pageable_mono_ms == 0) {
         i->pageable_mono_ms = now_ms;
     }
-    if (i->firing.n > 0)
+    if (i->seen.involved > 0)
         update_firing_incident(v, i);
     else if (i->seen.forced_wall_ms != 0)
         i->forced_wall_ms = i->seen.forced_wall_ms;
-    facts_set_resolved(&i->facts, i->firing.n == 0);
+    facts_set_resolved(&i->facts, i->seen.involved == 0);
     facts_set_forced(&i->facts, i->forced_wall_ms != 0);
-    i->facts.new_alerts.n = i->seen.has_covered ? i->seen.pageable : i->firing.n;
+    i->facts.new_alerts.n = i->seen.has_covered ? i->seen.pageable : i->seen.involved;
     i->facts.new_alerts.since_mono_ms = i->pageable_mono_ms;
+    standby_show_bystanders(v->s, i, v->now);
 }
 
 /* An episode that began and ended between two reviews also ends the incident's gap, and a peer may
@@ -420,7 +460,8 @@ static void review_missed_episode(const struct review *v, struct standby_inciden
                                                    .episode = last->episode,
                                                    .first_seen_mono_ms = last->first_seen_mono_ms,
                                                    .starts_wall_ms = a->starts_wall_ms,
-                                                   .chain = last->chain});
+                                                   .chain = last->chain},
+                               STANDBY_UNSUPPRESSED, v->now);
     i->seen.oldest_mono_ms = f->since_mono_ms;
     i->seen.steady_mono_ms = last->chain.steady_mono_ms;
     if (!i->seen.has_steady)
@@ -449,9 +490,9 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
     s->acks_end_mono_ms = TIME_NEVER;
     TAILQ_FOREACH (i, &s->incidents, link) {
         standby_answers_import_ends(e, i);
-        i->firing.n = i->refired.n = 0;
+        i->firing.n = i->suppressed.n = i->refired.n = 0;
         STANDBY_EACH_FIRING (i, f) {
-            if (i->resolved_mono_ms != 0)
+            if (i->resolved_mono_ms != 0 && !f->suppressed)
                 review_missed_episode(&v, i, f);
             f->seen = false;
         }
@@ -460,6 +501,7 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
     spool_each_firing(uplink_spool(edge_uplink(e)), review_spool_row, &v);
     standby_overflow_each(e, s, review_overflow_alert, &v);
     TAILQ_FOREACH (i, &s->incidents, link) {
+        standby_leave_suppressed(i, now);
         review_gaps(&v, i);
         update_incident(&v, i);
         if (i->seen.coverage_grew)

@@ -151,10 +151,13 @@ void standby_answer_accept(const struct edge *e, struct standby_incident *i,
 
     record_own(e, i, ack, now);
     if (message == NULL) {
+        /* M9: the answer covers suppressed firings only if the incident has no others. */
+        bool is_suppressed = i->firing.n == 0 && standby_is_shown_as_open(i);
+
         STANDBY_EACH_FIRING (i, f)
-            f->covered |= !f->ended;
+            f->covered |= !f->ended && (!f->suppressed || is_suppressed);
         /* The edge may know the firings only from a peer's page. */
-        if (i->firing.n == 0 && i->facts.messages.n > 0)
+        if (i->seen.involved == 0 && i->facts.messages.n > 0)
             named = &i->facts.messages.v[i->facts.messages.n - 1];
     } else if (named == NULL) { /* An older release sent the message. */
         i->covers_by_time = true;
@@ -191,12 +194,14 @@ static bool is_answered(const struct edge *e, struct standby_incident *i,
 
     if (standby_firing_is_later(e, f, &i->answered))
         return false;
+    if (i->covers_by_time && f->since_mono_ms <= i->covered_mono_ms &&
+        firing.suppressed_until_wall_ms <= i->r.covered_wall_ms)
+        return true;
     return (firing_set_has(&i->answered, &firing) &&
             f->since_mono_ms <= i->ack_mono_ms + STANDBY_ALERT_RESEND_MS) ||
            (is_covered_at_peer(i, f->fp) && f->since_mono_ms <= i->ack_mono_ms) ||
            (a != NULL && firing.last_starts_wall_ms != 0 &&
-            standby_alert_set_has(&i->covered, a, f->since_mono_ms)) ||
-           (i->covers_by_time && f->since_mono_ms <= i->covered_mono_ms);
+            standby_alert_set_has(&i->covered, a, f->since_mono_ms));
 }
 
 void standby_ack_review_firing(const struct edge *e, struct standby_incident *i,
@@ -227,6 +232,8 @@ void standby_ack_write(struct json_writer *w, const struct standby_incident *i)
     firing_set_write_listed(w, "ack_episodes", &i->answered);
     if (i->answered.rows.n > 0)
         stream_cursors_write(w, "ack_rows", &i->answered.rows);
+    if (i->answered.omits_wall_ms != 0)
+        json_put_i64(w, "ack_omits_ms", i->answered.omits_wall_ms);
     json_key_array(w, "ack_alerts");
     STANDBY_EACH_FIRING (i, f) {
         if (f->covered && !f->ended && n++ < STANDBY_FIRINGS_MAX)
@@ -239,14 +246,17 @@ bool standby_ack_merge(struct standby_incident *i, const struct json_view *recor
 {
     const struct json_view *episodes = NULL, *rows = NULL, *alerts = NULL;
     size_t before = i->covered_at_peers.n;
+    int64_t omits_wall_ms = 0;
 
     if (JSON_GET(record, NULL, INTO_OBJECT("ack_episodes", &episodes),
-                 INTO_OBJECT("ack_rows", &rows), INTO_ARRAY("ack_alerts", &alerts)) < 0)
+                 INTO_OBJECT("ack_rows", &rows), INTO("ack_omits_ms", &omits_wall_ms),
+                 INTO_ARRAY("ack_alerts", &alerts)) < 0)
         return false;
     if (is_new) {
         i->covers_by_time = episodes == NULL;
         firing_set_read_listed(episodes, &i->answered);
         stream_cursors_read(rows, &i->answered.rows);
+        i->answered.omits_wall_ms = omits_wall_ms;
     }
     JSON_VIEW_EACH (alerts, it) {
         const struct standby_firing *f;

@@ -75,7 +75,7 @@ const struct decide_input *standby_input(struct standby_input *ret, const struct
         .facts = &i->facts,
         .step_began_ms = i->began_mono_ms,
         .firings = {.is_resolved = i->facts.resolved,
-                    .is_suppressed = i->firing.n > 0 && !i->seen.has_unsuppressed,
+                    .is_suppressed = i->seen.involved > 0 && !i->seen.has_unsuppressed,
                     .are_all_new = i->is_paused,
                     .resumed_ms = i->is_paused ? i->pageable_mono_ms : 0,
                     .gap_ended_ms = i->reopened_mono_ms,

@@ -21,6 +21,7 @@ static struct standby_firing *add(struct standby_incident *i, const struct stand
     struct standby_firing *f = xmalloc(sizeof(*f));
 
     *f = *from;
+    f->joined_mono_ms = STANDBY_LONG_AGO;
     HASH_ADD(hh, i->firings, fp, sizeof(f->fp), f);
     return f;
 }
@@ -47,21 +48,34 @@ void standby_firing_lapse(struct standby_incident *i, struct standby_firing *f)
 }
 
 /* A snooze covers later firings of the same alert in the same incident (M3). */
-static void end(struct standby_incident *i, struct standby_firing *f, bool is_same_incident)
+static void end_coverage(struct standby_incident *i, struct standby_firing *f,
+                         bool is_same_incident)
 {
-    i->firings_changed |= !f->ended;
-    f->ended = true;
     if (!is_same_incident || ack_list_snooze(&i->facts.acks) == NULL)
         standby_firing_lapse(i, f);
 }
 
-/* Ends all firings if the resolved notification was due at `mono_ms`. */
+static void end(struct standby_incident *i, struct standby_firing *f, bool is_same_incident)
+{
+    i->firings_changed |= !f->ended;
+    f->ended = true;
+    end_coverage(i, f, is_same_incident);
+}
+
+/* Ends all firings if the resolved notification was due at `mono_ms`. A bystander keeps firing, and
+ * loses only its answer. */
 static void end_if_notified(const struct edge *e, struct standby_incident *i, int64_t mono_ms)
 {
     if (i->resolved_mono_ms == 0 || mono_ms < i->ends_mono_ms)
         return;
-    STANDBY_EACH_FIRING (i, f)
-        end(i, f, mono_ms - i->resolved_mono_ms < edge_standby(e)->reopen_ms);
+    STANDBY_EACH_FIRING (i, f) {
+        bool is_same_incident = mono_ms - i->resolved_mono_ms < edge_standby(e)->reopen_ms;
+
+        if (!f->bystander)
+            end(i, f, is_same_incident);
+        else if (!i->shows_bystanders)
+            end_coverage(i, f, is_same_incident);
+    }
 }
 
 /* After a restart, the edge does not know whether other alerts kept the incident open in a gap. */
@@ -86,24 +100,29 @@ static void begin(struct standby_firing *f, const struct spool_row *row)
 }
 
 struct standby_firing *standby_firing_observe(const struct edge *e, struct standby_incident *i,
-                                              const struct spool_row *row)
+                                              const struct spool_row *row,
+                                              enum standby_standing standing, struct now now)
 {
     uint64_t epoch = row->seq != 0 ? spool_epoch(uplink_spool(edge_uplink(e))) : 0;
     struct standby_firing *f = standby_firing_find(i, row->fp);
+    bool was_bystander = f != NULL && f->bystander;
 
-    if (i->firing.n == 0)
-        end_if_notified(e, i, row->first_seen_mono_ms);
+    if (standing != STANDBY_BYSTANDER && i->seen.involved == 0)
+        end_if_notified(e, i, was_bystander ? now.mono_ms : row->first_seen_mono_ms);
     if (f == NULL)
         f = add(i, &(struct standby_firing){.fp = row->fp, .ended = true});
     else if (!continues(i, f, epoch, row))
         end(i, f, !i->restored || (f->epoch == epoch && f->last >= row->chain.first_episode));
     i->firings_changed |= f->last != 0 && f->last != row->episode;
     f->returned |= f->ended || (f->epoch == epoch && f->last < row->chain.steady_episode);
+    standby_set_standing(i, f, standing, now);
+    if (!f->ended && !was_bystander && !f->bystander) {
+        i->seen.has_continued = true;
+        i->seen.has_steady |= f->last >= row->chain.steady_episode;
+    }
     if (f->ended) {
         begin(f, row);
     } else {
-        i->seen.has_continued = true;
-        i->seen.has_steady |= f->last >= row->chain.steady_episode;
         f->since_mono_ms = min_i64(f->since_mono_ms, row->chain.steady_mono_ms);
         f->first = f->epoch == epoch ? f->first : row->episode;
     }
@@ -113,6 +132,11 @@ struct standby_firing *standby_firing_observe(const struct edge *e, struct stand
     f->resolved_mono_ms = 0;
     f->seen = true;
     return f;
+}
+
+int64_t standby_firing_counts_since(const struct standby_firing *f)
+{
+    return max_i64(f->since_mono_ms, f->joined_mono_ms);
 }
 
 /* Returns until when the alert's resolve is in doubt, or STANDBY_LONG_AGO. */
@@ -141,14 +165,16 @@ void standby_firings_review_gaps(const struct edge *e, struct standby_incident *
     size_t ended = 0;
 
     HASH_ITER (hh, i->firings, f, next) {
-        if (!f->seen && !f->ended)
-            doubt_ms = max_i64(doubt_ms, review_gap(e, i, f, now));
-        if (!f->seen && !f->ended)
+        int64_t until_ms = f->seen || f->ended ? STANDBY_LONG_AGO : review_gap(e, i, f, now);
+
+        if (!f->seen && !f->ended && !f->bystander) {
+            doubt_ms = max_i64(doubt_ms, until_ms);
             resolved_ms = max_i64(resolved_ms, f->resolved_mono_ms);
+        }
         if (f->ended && ++ended > STANDBY_FIRINGS_MAX)
             drop(i, f);
     }
-    if (i->firing.n > 0)
+    if (i->seen.involved > 0)
         return;
     i->resolved_mono_ms = resolved_ms != STANDBY_LONG_AGO ? resolved_ms : now.mono_ms;
     i->doubt_mono_ms = doubt_ms;
@@ -175,7 +201,9 @@ struct firing standby_firing_identity(const struct edge *e, const struct standby
                            .first = {epoch, f->first},
                            .last = {epoch, f->last},
                            .first_starts_wall_ms = unless_reused(f, f->first_starts_wall_ms),
-                           .last_starts_wall_ms = unless_reused(f, f->last_starts_wall_ms)};
+                           .last_starts_wall_ms = unless_reused(f, f->last_starts_wall_ms),
+                           .suppressed_until_wall_ms =
+                               f->suppressed ? TIME_NEVER : f->unsuppressed_wall_ms};
 }
 
 bool standby_firing_is_later(const struct edge *e, const struct standby_firing *f,
@@ -203,6 +231,9 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct standby_firing, "covered", covered, .optional = true),
     JSON_FIELD(struct standby_firing, "returned", returned, .optional = true),
     JSON_FIELD(struct standby_firing, "lapsed", lapsed, .optional = true),
+    JSON_FIELD(struct standby_firing, "suppressed", suppressed, .optional = true),
+    JSON_FIELD(struct standby_firing, "bystander", bystander, .optional = true),
+    JSON_FIELD(struct standby_firing, "unsuppressed_ms", unsuppressed_wall_ms, .optional = true),
 };
 
 void standby_firings_write(struct json_writer *w, const struct standby_incident *i)

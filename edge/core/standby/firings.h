@@ -8,6 +8,7 @@
 #include "common/base/map.h"
 #include "common/base/now.h"
 #include "common/core/escalation/firing_set.h"
+#include "edge/core/standby/suppression.h"
 
 struct edge;
 struct spool_row;
@@ -29,6 +30,10 @@ struct standby_firing {
     bool ended;
     bool deferred; /* The incident's deferral has listed this firing or an earlier one. */
 
+    bool suppressed, bystander;   /* See suppression.h. A resolved alert keeps its last values. */
+    int64_t unsuppressed_wall_ms; /* When the last suppression ended, or 0. */
+    int64_t joined_mono_ms; /* When the alert stopped being a bystander, or STANDBY_LONG_AGO. */
+
     bool covered;            /* An answer that is in effect covers the firing. */
     bool covered_separately; /* At the last review, only its own global incident had the answer. */
     bool returned;           /* Since the answer, the alert has had a gap that was not in doubt. */
@@ -39,13 +44,21 @@ struct standby_firing {
 #define STANDBY_EACH_FIRING(incident, f) \
     for (struct standby_firing *f = (incident)->firings; f != NULL; f = f->hh.next)
 
+static inline bool standby_firing_is_unanswered(const struct standby_firing *f)
+{
+    return !f->ended && !f->covered && !f->covered_separately;
+}
+
 struct standby_firing *standby_firing_find(const struct standby_incident *i, uint64_t fp);
 /* Records that a review has found this episode firing. A row whose seq is 0 stands for an alert
  * that the spool has rejected. */
 struct standby_firing *standby_firing_observe(const struct edge *e, struct standby_incident *i,
-                                              const struct spool_row *row);
-/* Records the gaps of the alerts that the review has not found. If it found none, sets when the
- * incident resolved and when its firings end. */
+                                              const struct spool_row *row,
+                                              enum standby_standing standing, struct now now);
+/* Returns since when the firing counts for its incident. */
+int64_t standby_firing_counts_since(const struct standby_firing *f);
+/* Records the gaps of the alerts that the review has not found. If it found none but bystanders,
+ * sets when the incident resolved and when its firings end. */
 void standby_firings_review_gaps(const struct edge *e, struct standby_incident *i, struct now now);
 void standby_firing_lapse(struct standby_incident *i, struct standby_firing *f);
 void standby_firings_clear(struct standby_incident *i);

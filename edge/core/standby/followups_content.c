@@ -6,15 +6,27 @@
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
 
+/* Returns the alert if the follow-up may list it, and otherwise NULL. */
+static const struct alert *find_listed(const struct edge *e, const struct followup_message *p,
+                                       uint64_t fp)
+{
+    const struct standby_firing *f = standby_firing_find(p->incident, fp);
+    const struct alert *alert = alerts_find(edge_alerts(e), fp);
+
+    if (alert == NULL || (f != NULL && f->seen && f->suppressed))
+        return NULL;
+    return alert_fires_for_paging(alert) || p->event == NOTICE_RESOLVED ? alert : NULL;
+}
+
 static size_t notice_alerts(const struct edge *e, const struct followup_message *p, struct arena *a,
                             struct notice_alert *v)
 {
     size_t n = 0;
 
     for (size_t k = 0; k < p->alerts_n; k++) {
-        const struct alert *from = alerts_find(edge_alerts(e), p->alerts[k]);
+        const struct alert *from = find_listed(e, p, p->alerts[k]);
 
-        if (from != NULL && (alert_fires_for_paging(from) || p->event == NOTICE_RESOLVED))
+        if (from != NULL)
             v[n++] = standby_notice_alert(from, a);
     }
     for (size_t k = 0; k < n && p->r.forced_wall_ms != 0; k++) {
@@ -23,8 +35,9 @@ static size_t notice_alerts(const struct edge *e, const struct followup_message 
         v[k].resolved = true;
     }
     if (n == 0) {
-        /* None of the page's alerts can be listed, because they have been garbage collected or
-         * resolved before the rest of the incident. Use a placeholder with the incident's title. */
+        /* None of the page's alerts can be listed, because they have been suppressed, garbage
+         * collected or resolved before the rest of the incident. Use a placeholder with the
+         * incident's title. */
         struct label *name = ARENA_NEW(a, struct label);
 
         *name = (struct label){STR("alertname"), arena_str(a, str_from(p->r.title))};
@@ -72,6 +85,7 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         .generation = p->r.generation,
         .affected_sites = site,
         .affected_sites_n = 1,
+        .suppressed_alerts = p->incident->suppressed.n,
         .target = arena_str(a, str_from(p->r.receiver)),
         .reason = str_from(reopened ? REASON_FIRING_AGAIN : notice_event_name(p->event)),
         .dedup_key = {hex, FOLLOWUP_KEY_N},

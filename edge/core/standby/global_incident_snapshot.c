@@ -20,6 +20,7 @@ struct snapshot_incident {
     struct shared_incident shared; /* The merge of all nodes' mirrors. */
     struct message_facts messages;
     bool resolved;        /* It merges only the mirrors that show it as resolved. */
+    bool left_suppressed; /* It resolved while suppressed alerts were firing (M9). */
     int64_t step_mono_ms; /* When the latest step was taken. */
     /* step_mono_ms comes from the node that took the step, so it does not depend on wall clocks. */
     bool exact_step_time;
@@ -304,7 +305,10 @@ static void add_resolved(struct standby_global_state *k, struct str incident,
 {
     struct snapshot_incident *i =
         get_or_add_incident(k, arena_fmt(k->a, STR_FMT "/resolved", STR_ARG(incident)));
+    bool left_suppressed = false;
 
+    if (JSON_GET(o, NULL, INTO("suppressed_left", &left_suppressed)) == 0)
+        i->left_suppressed |= left_suppressed;
     i->id.n = incident.n;
     i->resolved = true;
     i->acks_end_mono_ms = TIME_NEVER;
@@ -331,6 +335,22 @@ static void on_mirror(struct str incident, struct str body, int64_t received_mon
             add_resolved(k, incident, &mirror, o, received_mono_ms);
     }
     shared_incident_clear(&mirror);
+}
+
+/* M9: a node that has failed may still show an incident as open that has resolved over suppressed
+ * alerts. Those alerts are in the same episodes, so that node's answers would still cover them. */
+static void end_outdated_answers(struct standby_global_state *k)
+{
+    for (const struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next) {
+        struct snapshot_incident *open;
+
+        if (!i->left_suppressed)
+            continue;
+        HASH_FIND(hh, k->incidents, i->id.p, i->id.n, open);
+        if (open != NULL && open->received_mono_ms < i->received_mono_ms &&
+            open->shared.ends.gaps <= i->shared.ends.gaps)
+            open->acks_end_mono_ms = open->received_mono_ms;
+    }
 }
 
 /* Returns how far the wall clock of the global node that last had paging duty is ahead of this
@@ -368,6 +388,7 @@ size_t standby_global_state_rebuild(struct edge *e, struct now now)
     k->a = arena_new(0);
     k->site = arena_str(k->a, edge_config(e)->federation->site);
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
+    end_outdated_answers(k);
     return k->mirrors_n;
 }
 
@@ -401,6 +422,25 @@ static bool is_known_from_peer(const struct standby_global_state *k, const struc
     return true;
 }
 
+/* An episode gets further transitions when its suppression changes. */
+static bool may_have_been_suppressed(const struct spool_row *row)
+{
+    return row->transitions > 1 || standby_row_is_suppressed(row);
+}
+
+/* Returns a value for firing.suppressed_until_wall_ms that does not depend on clocks. A global node
+ * learns from a row that a suppression has ended, so the set's cursors must include that row. */
+static int64_t suppressed_until(const struct standby_global_state *k, const struct firing_set *set,
+                                const struct spool_row *row)
+{
+    if (standby_row_is_suppressed(row))
+        return TIME_NEVER;
+    return stream_cursors_has(&set->rows, spool_stream(k->spool).p, spool_epoch(k->spool),
+                              may_have_been_suppressed(row) ? row->seq : row->episode)
+               ? 0
+               : TIME_NEVER;
+}
+
 /* Returns whether the set has episode `first` of the row's alert, or a later one. A sender may use
  * a startsAt again, so only this edge's own reports count. */
 static bool has_episode_since(const struct standby_global_state *k, const struct firing_set *set,
@@ -410,10 +450,12 @@ static bool has_episode_since(const struct standby_global_state *k, const struct
      */
     if (stream_cursors_has(&set->rows, spool_stream(k->spool).p, spool_epoch(k->spool), INT64_MAX))
         return false;
-    return firing_set_has(set, &(struct firing){.stream = spool_stream(k->spool).p,
-                                                .alert = firing_alert_id(k->site, row->fp),
-                                                .first = {spool_epoch(k->spool), first},
-                                                .last = {spool_epoch(k->spool), INT64_MAX}});
+    return firing_set_has(
+        set, &(struct firing){.stream = spool_stream(k->spool).p,
+                              .alert = firing_alert_id(k->site, row->fp),
+                              .first = {spool_epoch(k->spool), first},
+                              .last = {spool_epoch(k->spool), INT64_MAX},
+                              .suppressed_until_wall_ms = suppressed_until(k, set, row)});
 }
 
 /* Returns whether the acknowledgement covers an alert that no hint lists as covered, normally by
@@ -428,6 +470,8 @@ static bool covers(const struct standby_global_state *k, const struct snapshot_i
     if (!a->bounded || (is_listed && ack_list_snooze(&i->shared.acks) != NULL) ||
         has_episode_since(k, &a->firings, row, row->episode))
         return true;
+    if (a->firings.omits_wall_ms != 0) /* M9: an earlier alert may have been left out. */
+        return false;
     /* An older release lists no episodes, so its list of alerts stands for their firings. */
     is_listed &= !a->lists_episodes;
     if (is_listed && is_earlier)
@@ -465,22 +509,25 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
 static bool was_named(const struct standby_global_state *k, const struct snapshot_incident *i,
                       const struct spool_row *row)
 {
-    const struct firing firing = {.stream = spool_stream(k->spool).p,
-                                  .alert = firing_alert_id(k->site, row->fp),
-                                  .first = {spool_epoch(k->spool), row->chain.unbroken_episode},
-                                  .last = {spool_epoch(k->spool), INT64_MAX},
-                                  .first_starts_wall_ms = row->chain.unbroken_starts_wall_ms,
-                                  .last_starts_wall_ms = row->starts_wall_ms};
+    struct firing firing = {.stream = spool_stream(k->spool).p,
+                            .alert = firing_alert_id(k->site, row->fp),
+                            .first = {spool_epoch(k->spool), row->chain.unbroken_episode},
+                            .last = {spool_epoch(k->spool), INT64_MAX},
+                            .first_starts_wall_ms = row->chain.unbroken_starts_wall_ms,
+                            .last_starts_wall_ms = row->starts_wall_ms};
 
     VEC_EACH (&i->messages, const struct message_fact, m) {
+        firing.suppressed_until_wall_ms = suppressed_until(k, &m->firings, row);
         if (!m->failed && firing_set_has(&m->firings, &firing))
             return true;
     }
+    if (may_have_been_suppressed(row))
+        return false;
     return i->messages.n == 0 && row->first_seen_mono_ms <= i->step_mono_ms;
 }
 
 /* Returns whether the firing needs a new run, because no page has named it and the incident is
- * acknowledged or has no step left (M2). */
+ * acknowledged or has no step left (M2), or because its pages have left the firing out (M9). */
 static bool is_unpaged_new_alert(const struct standby_global_state *k,
                                  const struct snapshot_incident *i, const struct spool_row *row)
 {
@@ -488,6 +535,8 @@ static bool is_unpaged_new_alert(const struct standby_global_state *k,
 
     VEC_EACH (&i->shared.acks, const struct ack, a)
         has_no_run |= !a->revoked && a->lap >= i->shared.at.lap;
+    VEC_EACH (&i->messages, const struct message_fact, m)
+        has_no_run |= m->firings.omits_wall_ms != 0 && may_have_been_suppressed(row);
     return has_no_run && !was_named(k, i, row);
 }
 
@@ -609,6 +658,10 @@ static void find_known(const struct edge *e, const char *id, const struct alert 
             is_over = true;
             continue;
         }
+        /* M9: the alert's own incident has no mirror if it has never paged, and the cursors of
+         * another incident's answer include its row. */
+        if (only == NULL && i->lists_coverage && may_have_been_suppressed(row))
+            continue;
         a = find_covering_ack(k, i, alert, row);
         v->incident = a == NULL || !is_open ? i->id : v->incident;
         is_open |= a == NULL;
@@ -661,6 +714,10 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
         i = i == NULL ? gap->incident : i;
     }
     if (i == NULL || i->shared.forced || i->acks_end_mono_ms <= i->received_mono_ms)
+        return;
+    /* M9: the incident has resolved during this episode, so the alert was not in a gap. */
+    if (i->left_suppressed && row->first_seen_mono_ms < i->received_mono_ms &&
+        may_have_been_suppressed(row))
         return;
     first = ack_list_snooze(&i->shared.acks) != NULL || i->shared.ends.notified > 0
                 ? row->chain.first_episode

@@ -7,6 +7,20 @@
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
+/* Returns 0 if no alert is suppressed. Otherwise any time since the last suppression ended would
+ * do, and the earliest one lets the retries of a page share a record. */
+static int64_t omits_wall_ms(const struct standby_incident *i)
+{
+    bool omits = false;
+    int64_t wall_ms = 1;
+
+    STANDBY_EACH_FIRING (i, f) {
+        omits |= f->suppressed && !f->ended;
+        wall_ms = max_i64(wall_ms, f->unsuppressed_wall_ms);
+    }
+    return omits ? wall_ms : 0;
+}
+
 static void add_firing_alerts(const struct edge *e, const struct standby_incident *i,
                               struct firing_set *set)
 {
@@ -17,7 +31,7 @@ static void add_firing_alerts(const struct edge *e, const struct standby_inciden
     STANDBY_EACH_FIRING (i, f) {
         const struct alert *a = f->seen ? alerts_find(edge_alerts(e), f->fp) : NULL;
 
-        if (a == NULL || !alert_fires_for_paging(a))
+        if (a == NULL || !alert_fires_for_paging(a) || f->suppressed)
             continue;
         if (n++ < LISTED_EPISODES_MAX) {
             struct firing firing = standby_firing_identity(e, f);
@@ -27,8 +41,10 @@ static void add_firing_alerts(const struct edge *e, const struct standby_inciden
             at.cursor = f->last;
         }
     }
-    if (at.cursor > 0)
-        stream_cursors_add(&set->rows, spool_stream(spool), &at);
+    if (at.cursor == 0)
+        return;
+    stream_cursors_add(&set->rows, spool_stream(spool), &at);
+    set->omits_wall_ms = omits_wall_ms(i);
 }
 
 int64_t standby_message_record(struct edge *e, struct standby_incident *i,
@@ -92,6 +108,18 @@ bool standby_message_has_ended(const struct edge *e, const struct standby_incide
         ended += is_named || standby_firing_is_later(e, f, &m->firings);
     }
     return ended >= m->firings.listed.n;
+}
+
+bool standby_message_is_answered(const struct edge *e, const struct standby_incident *i,
+                                 const struct message_fact *m)
+{
+    STANDBY_EACH_FIRING (i, f) {
+        struct firing firing = standby_firing_identity(e, f);
+
+        if (standby_firing_is_unanswered(f) && firing_set_has(&m->firings, &firing))
+            return false;
+    }
+    return true;
 }
 
 /* ---- recipients and links ---- */

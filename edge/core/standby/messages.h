@@ -24,7 +24,7 @@ struct standby_message_ref {
 };
 
 /* Records a message that is being sent, and returns the time by which its link identifies it. The
- * message names `firings`, or all firing alerts if that is NULL. */
+ * message names `firings`, or all unsuppressed alerts if that is NULL. */
 int64_t standby_message_record(struct edge *e, struct standby_incident *i,
                                struct standby_message_ref ref, const struct firing_set *firings,
                                struct out *out);
@@ -34,6 +34,9 @@ const struct message_fact *standby_message_find(const struct standby_incident *i
 /* Returns whether this edge has seen the end of every firing that the message named. */
 bool standby_message_has_ended(const struct edge *e, const struct standby_incident *i,
                                const struct message_fact *m);
+/* Returns false if the message named an unanswered firing, which may be in a gap. */
+bool standby_message_is_answered(const struct edge *e, const struct standby_incident *i,
+                                 const struct message_fact *m);
 
 /* Returns the user that standby.steps names as the only reader of the receiver, or "" if it names
  * no user. */

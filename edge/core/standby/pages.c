@@ -257,6 +257,23 @@ static size_t notice_alerts(const struct edge *e, const struct standby_incident 
     return n;
 }
 
+/* The suppressed alerts get the room that the other alerts leave. */
+static void add_suppressed(const struct edge *e, const struct standby_incident *i, struct notice *n,
+                           struct arena *a)
+{
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, ALERTS_MAX);
+
+    n->suppressed = v;
+    for (size_t k = 0; k < i->suppressed.n && n->alerts_n + n->suppressed_n < ALERTS_MAX; k++) {
+        const struct alert *alert = alerts_find(edge_alerts(e), i->suppressed.v[k]);
+
+        if (alert == NULL || !alert_fires_for_paging(alert))
+            continue;
+        v[n->suppressed_n] = standby_notice_alert(alert, a);
+        v[n->suppressed_n++].suppressed = true;
+    }
+}
+
 /* Returns the start time of the incident's earliest firing alert, or the time of the last step if
  * no alert is firing. */
 static int64_t opened_wall_ms(const struct edge *e, const struct standby_incident *i)
@@ -293,6 +310,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
                                 .generation = r->generation,
                                 .affected_sites = site,
                                 .affected_sites_n = 1,
+                                .suppressed_alerts = p->incident->suppressed.n,
                                 .round = (unsigned)((p->step - 1) / steps_n),
                                 .step = (unsigned)((p->step - 1) % steps_n),
                                 .target = p->receiver->name,
@@ -335,6 +353,8 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     struct notice *n = standby_notice(e, i->r.id, page, v, notice_alerts(e, i, a, v, &left_out), a);
 
     n->truncated_alerts = left_out;
+    if (i->suppressed.n > 0)
+        add_suppressed(e, i, n, a);
     set_team_and_severity(e, i, n->common_labels, page, a);
     page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url = standby_link_url(e, p->outgoing.config, p->receiver->name, "incidents",

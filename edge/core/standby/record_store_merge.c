@@ -309,7 +309,8 @@ void standby_restore_record(struct edge *e, const struct row_op *row, struct now
     i = standby_merge(e, o, true, now, NULL);
     if (i != NULL) {
         i->restored = true;
-        i->has_fired = i->firings != NULL;
+        STANDBY_EACH_FIRING (i, f)
+            i->has_fired |= !f->bystander || i->r.steps > 0;
         standby_page_log_restore(i, o);
     }
     json_object_put(o);

@@ -148,6 +148,7 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     HASH_DELETE(hh, s->by_id, i);
     TAILQ_REMOVE(&s->incidents, i, link);
     VEC_CLEAR(&i->firing);
+    VEC_CLEAR(&i->suppressed);
     standby_firings_clear(i);
     facts_clear(&i->facts);
     firing_set_clear(&i->answered);

@@ -54,6 +54,7 @@ struct standby_overflow;
 
 /* What the last review found in an incident's firing alerts. */
 struct standby_observation {
+    size_t involved; /* The number of alerts other than bystanders (suppression.h). */
     size_t pageable; /* The number of alerts that are neither suppressed nor answered. */
     bool has_unsuppressed;
     bool has_continued;      /* A firing was already known. */
@@ -84,18 +85,22 @@ struct standby_observation {
                                   .steady_mono_ms = TIME_NEVER, \
                                   .due_mono_ms = TIME_NEVER})
 
+struct standby_fingerprints {
+    uint64_t *v;
+    size_t n, cap;
+};
+
 struct standby_incident {
     struct incident_facts facts;
     char *title;
     char global_id[STANDBY_ID_N + 1]; /* The incident's ID at the global tier, or "". */
 
     /* The firings (alert_grouping.h). */
-    struct {
-        uint64_t *v;
-        size_t n, cap;
-    } firing;                       /* Fingerprints of the firing alerts, as of the last review. */
-    struct standby_firing *firings; /* Hash table by fingerprint. */
-    bool firings_changed;           /* The entries have changed since they were stored. */
+    /* The unsuppressed firing alerts as of the last review, beginning with the pageable ones. */
+    struct standby_fingerprints firing;
+    struct standby_fingerprints suppressed; /* The other firing alerts. */
+    struct standby_firing *firings;         /* Hash table by fingerprint. */
+    bool firings_changed;                   /* The entries have changed since they were stored. */
     struct standby_observation seen;
     int64_t ready_mono_ms;    /* Like seen.due_mono_ms, but it does not move once it has passed. */
     int64_t pageable_mono_ms; /* Since when an alert has been pageable, or 0 if none is. */
@@ -104,7 +109,9 @@ struct standby_incident {
     int64_t ends_mono_ms;     /* When the resolved notification is due. */
     int64_t forced_wall_ms;   /* The time of the forced resolve, if facts.forced is set. */
     int64_t reopened_mono_ms; /* When the last gap ended, or the first alert fired. */
-    bool has_fired;           /* False if the edge knows the incident only from a peer's record. */
+    bool has_fired;           /* False if the edge knows only bystanders or a peer's record. */
+    /* Only bystanders are firing and the incident cannot reopen, so users see a new incident. */
+    bool shows_bystanders;
     bool is_paused; /* The current step's firings have all been suppressed, answered or replaced. */
     bool flapping;  /* The incident has reopened after its resolved notification was due. */
     bool restored;  /* No alert has fired since the incident was restored from the database. */
@@ -124,10 +131,8 @@ struct standby_incident {
      * covered_mono_ms. */
     bool covers_by_time;
     struct firing_set answered; /* The firings of the message that r.ack answered. */
-    struct {
-        uint64_t *v;
-        size_t n, cap;
-    } covered_at_peers; /* Sorted fingerprints that peers have listed since the last review. */
+    /* Sorted fingerprints that peers have listed since the last review. */
+    struct standby_fingerprints covered_at_peers;
     /* The firing IDs under which any edge of the site knows the covered firings. */
     struct standby_alert_set covered;
     struct standby_alert_set refired;  /* Covered firings that have had a gap since the answer. */
@@ -227,10 +232,15 @@ static inline bool standby_has_record(const struct standby_incident *i)
     return i->r.steps > 0 || i->r.ack.id[0] != '\0' || i->notes.n > 0;
 }
 
+static inline bool standby_is_shown_as_open(const struct standby_incident *i)
+{
+    return i->resolved_mono_ms == 0 || i->shows_bystanders;
+}
+
 /* Returns whether an alert of the incident is firing or in a gap (M1). */
 static inline bool standby_is_answerable(const struct standby_incident *i, struct now now)
 {
-    return i->resolved_mono_ms == 0 || now.mono_ms < i->ends_mono_ms;
+    return standby_is_shown_as_open(i) || now.mono_ms < i->ends_mono_ms;
 }
 
 /* Returns the incident with this standby ID, or NULL if there is none. */

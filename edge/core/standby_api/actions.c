@@ -139,6 +139,9 @@ enum standby_answer_status standby_action_check(const struct edge *e,
 {
     const struct message_fact *m = a->has_message ? standby_message_find(i, a->message) : NULL;
 
+    /* M9: the message is about the incident that has resolved, and not about its bystanders. */
+    if (a->has_message && i->shows_bystanders && i->has_fired)
+        return STANDBY_ANSWER_ENDED;
     if (!standby_is_answerable(i, now) || (m != NULL && standby_message_has_ended(e, i, m)))
         return STANDBY_ANSWER_ENDED;
     return m == NULL && a->message.sent_wall_ms != 0 ? STANDBY_ANSWER_UNKNOWN : STANDBY_ANSWER_OK;
@@ -148,6 +151,11 @@ void standby_action_apply(struct edge *e, struct standby_incident *i,
                           const struct standby_action *a, struct now now, struct out *out)
 {
     a->verb->apply(e, edge_standby(e), i, a, now, out);
+}
+
+bool standby_action_is_answer(const struct standby_action *a)
+{
+    return a->verb->apply == apply_ack;
 }
 
 bool standby_actions_are_effective(const struct edge *e)

@@ -32,10 +32,10 @@ static void write_incidents(struct edge *e, const struct selection *found, struc
 
 /* ---- actions on matching incidents ---- */
 
-static bool has_matching_alert(const struct edge *e, const struct standby_incident *i,
+static bool has_matching_alert(const struct edge *e, const struct standby_fingerprints *alerts,
                                const struct matchers *matchers, struct arena *scratch)
 {
-    VEC_EACH (&i->firing, uint64_t, fp) {
+    VEC_EACH (alerts, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         arena_reset(scratch);
@@ -45,8 +45,9 @@ static bool has_matching_alert(const struct edge *e, const struct standby_incide
     return false;
 }
 
+/* M9: an answer would not cover a suppressed alert, so such an alert selects no incident for it. */
 static struct selection find_matching(const struct edge *e, const struct bulk_params *p,
-                                      struct out *out)
+                                      bool is_answer, struct out *out)
 {
     struct selection ret = empty_selection(edge_standby(e), out);
     struct arena *scratch CLEARED_ARENA = arena_new(0);
@@ -55,10 +56,13 @@ static struct selection find_matching(const struct edge *e, const struct bulk_pa
     if (p->site.n > 0 && !str_eq(p->site, edge_config(e)->federation->site))
         return ret;
     TAILQ_FOREACH (i, &edge_standby(e)->incidents, link) {
-        if (i->resolved_mono_ms == 0 &&
-            (p->team.n == 0 || str_eq(p->team, standby_incident_team(e, i))) &&
-            has_matching_alert(e, i, &p->matchers, scratch) &&
-            bulk_params_allow(p, str_from(standby_display_id(i)), standby_incident_state(i)))
+        if (!standby_is_shown_as_open(i) ||
+            (p->team.n > 0 && !str_eq(p->team, standby_incident_team(e, i))))
+            continue;
+        if (!bulk_params_allow(p, str_from(standby_display_id(i)), standby_incident_state(i)))
+            continue;
+        if (has_matching_alert(e, &i->firing, &p->matchers, scratch) ||
+            (!is_answer && has_matching_alert(e, &i->suppressed, &p->matchers, scratch)))
             ret.v[ret.n++] = i;
     }
     return ret;
@@ -99,7 +103,7 @@ static void run_bulk_action(struct edge *e, const struct engine_request *r,
     }
     if (!standby_action_read(e, verb, r, p->with, now, &action, out))
         return;
-    found = find_matching(e, p, out);
+    found = find_matching(e, p, standby_action_is_answer(&action), out);
     if (found.n > p->most) {
         out_reply_error(out, r->id, 409, BULK_ERROR_TOO_MANY, found.n, p->most);
     } else if (p->dry_run || found.n == 0) {
@@ -165,6 +169,16 @@ static void show_digest(struct edge *e, const struct engine_request *r,
     out_reply_json(out, r->id, 200, json_finish(w));
 }
 
+/* M3: an answer counts even if its unanswered firings are in a gap or have been suppressed. */
+static bool is_acknowledged(const struct edge *e, const struct standby_incident *i,
+                            const struct standby_action *action)
+{
+    const struct message_fact *m = standby_message_find(i, action->message);
+
+    return strcmp(standby_incident_state(i), "acknowledged") == 0 &&
+           (m == NULL || standby_message_is_answered(e, i, m));
+}
+
 static void acknowledge_digest(struct edge *e, const struct engine_request *r,
                                const struct found_digest *d, struct now now, struct out *out)
 {
@@ -182,7 +196,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
 
         resolved += status == STANDBY_ANSWER_ENDED;
         unknown += status == STANDBY_ANSWER_UNKNOWN;
-        if (status == STANDBY_ANSWER_OK && strcmp(standby_incident_state(i), "acknowledged") != 0) {
+        if (status == STANDBY_ANSWER_OK && !is_acknowledged(e, i, &action)) {
             standby_action_apply(e, i, &action, now, out);
             acknowledged++;
         }

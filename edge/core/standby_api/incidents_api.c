@@ -115,6 +115,8 @@ static void reply_not_found(const struct edge *e, const struct standby *s,
 
 static bool has_ack(const struct standby_incident *i)
 {
+    if (i->shows_bystanders) /* The answers belong to the resolved incident. */
+        return false;
     return answers_exist(&i->facts.shared) || i->seen.separate.exists;
 }
 
@@ -129,17 +131,18 @@ static void write_answer(const struct standby_incident *i, struct now now, struc
     int64_t ends_ms =
         snooze != NULL ? snooze->at_mono_ms + snooze->snooze_ms : i->seen.separate.ends_mono_ms;
 
-    if (has_ack(i))
-        json_put_str(w, "acked_by",
-                     str_from(answers_exist(&i->facts.shared) ? ack_list_last(&i->facts.acks)->user
-                                                              : i->seen.separate.by));
+    if (!has_ack(i))
+        return;
+    json_put_str(w, "acked_by",
+                 str_from(answers_exist(&i->facts.shared) ? ack_list_last(&i->facts.acks)->user
+                                                          : i->seen.separate.by));
     if ((snooze != NULL || i->seen.separate.is_snooze) && i->seen.pageable == 0)
         json_put_time(w, "snoozed_until", now.wall_ms + (ends_ms - now.mono_ms));
 }
 
 const char *standby_incident_state(const struct standby_incident *i)
 {
-    if (i->resolved_mono_ms != 0)
+    if (!standby_is_shown_as_open(i))
         return "resolved";
     /* An acknowledgement does not cover alerts that fired after it. */
     return (has_ack(i) || i->seen.acked_by_sender) && i->seen.pageable == 0 ? "acknowledged"
@@ -148,13 +151,24 @@ const char *standby_incident_state(const struct standby_incident *i)
 
 static bool awaits_answer_in_gap(const struct standby_incident *i, struct now now)
 {
-    if (i->resolved_mono_ms == 0 || !standby_is_answerable(i, now))
+    if (standby_is_shown_as_open(i) || !standby_is_answerable(i, now))
         return false;
     STANDBY_EACH_FIRING (i, f) {
-        if (!f->ended && !f->covered)
+        if (!f->ended && !f->covered && !f->suppressed)
             return true;
     }
     return false;
+}
+
+/* Suppressed alerts describe an incident only if it has no others. */
+static const struct standby_fingerprints *main_alerts(const struct standby_incident *i)
+{
+    return i->firing.n == 0 && standby_is_shown_as_open(i) ? &i->suppressed : &i->firing;
+}
+
+static const struct alert *first_alert(const struct edge *e, const struct standby_incident *i)
+{
+    return main_alerts(i)->n > 0 ? alerts_find(edge_alerts(e), main_alerts(i)->v[0]) : NULL;
 }
 
 /* Returns a label of the incident's last alert. */
@@ -162,8 +176,8 @@ static struct str label_of(const struct edge *e, const struct standby_incident *
 {
     const struct alert *a = NULL;
 
-    for (size_t n = i->firing.n; a == NULL && n-- > 0;)
-        a = alerts_find(edge_alerts(e), i->firing.v[n]);
+    for (size_t n = main_alerts(i)->n; a == NULL && n-- > 0;)
+        a = alerts_find(edge_alerts(e), main_alerts(i)->v[n]);
     return a != NULL ? alert_label(a, name) : STR_EMPTY;
 }
 
@@ -175,8 +189,7 @@ struct str standby_incident_team(const struct edge *e, const struct standby_inci
 static struct str summary_of(const struct edge *e, const struct standby_incident *i,
                              struct arena *a)
 {
-    const struct alert *first =
-        i->firing.n > 0 ? alerts_find(edge_alerts(e), i->firing.v[0]) : NULL;
+    const struct alert *first = first_alert(e, i);
 
     return first != NULL ? incident_summary_of(alert_annotations(first, a)) : STR_EMPTY;
 }
@@ -185,8 +198,7 @@ static struct str summary_of(const struct edge *e, const struct standby_incident
 static void write_suppressed(struct edge *e, const struct standby_incident *i, struct now now,
                              struct json_writer *w)
 {
-    const struct alert *first =
-        i->firing.n > 0 ? alerts_find(edge_alerts(e), i->firing.v[0]) : NULL;
+    const struct alert *first = first_alert(e, i);
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str cause;
 
@@ -207,7 +219,7 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     struct arena *arena CLEARED_ARENA = arena_new(0);
     struct str detail = label_of(e, i, STR("service")), summary = summary_of(e, i, arena);
 
-    VEC_EACH (&i->firing, uint64_t, fp) {
+    VEC_EACH (main_alerts(i), uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
@@ -224,7 +236,7 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     json_close_array(w);
     json_put_time(w, "opened_at", opened_wall_ms);
     write_answer(i, now, w);
-    JSON_PUT(w, KV("alerts", (uint64_t)i->firing.n), KV("steps", i->r.steps));
+    JSON_PUT(w, KV("alerts", (uint64_t)(i->firing.n + i->suppressed.n)), KV("steps", i->r.steps));
     if (edge_standby(e)->on && due_ms != NOT_DUE)
         json_put_time(w, "next_step_at", now.wall_ms + max_i64(0, due_ms - now.mono_ms));
     if (awaits_answer_in_gap(i, now))
@@ -252,7 +264,7 @@ static bool matches_search(const struct edge *e, const struct standby_incident *
 static bool passes_filters(const struct edge *e, const struct standby_incident *i,
                            const struct incident_query *q)
 {
-    return i->resolved_mono_ms == 0 && q->folded_under.n == 0 &&
+    return standby_is_shown_as_open(i) && q->folded_under.n == 0 &&
            (q->urgency.n == 0 || str_eq_c(q->urgency, "high")) &&
            (q->team.n == 0 || str_eq(q->team, standby_incident_team(e, i))) &&
            (q->site.n == 0 || str_eq(q->site, edge_config(e)->federation->site)) &&
@@ -330,12 +342,13 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
 }
 
 /* Writes the alerts that an answer covers, or the others, and counts them in *all. */
-static void write_alerts(struct edge *e, const struct standby_incident *i, bool covered,
-                         size_t *all, struct now now, struct json_writer *w)
+static void write_alerts(struct edge *e, const struct standby_incident *i,
+                         const struct standby_fingerprints *alerts, bool covered, size_t *all,
+                         struct now now, struct json_writer *w)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
 
-    VEC_EACH (&i->firing, uint64_t, fp) {
+    VEC_EACH (alerts, uint64_t, fp) {
         const struct alert *m = alerts_find(edge_alerts(e), *fp);
         const struct standby_firing *f = standby_firing_find(i, *fp);
 
@@ -361,8 +374,10 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
     size_t all = 0;
 
     json_key_array(w, "members");
-    write_alerts(e, i, false, &all, now, w);
-    write_alerts(e, i, true, &all, now, w);
+    write_alerts(e, i, &i->firing, false, &all, now, w);
+    write_alerts(e, i, &i->firing, true, &all, now, w);
+    write_alerts(e, i, &i->suppressed, false, &all, now, w);
+    write_alerts(e, i, &i->suppressed, true, &all, now, w);
     json_close_array(w);
     json_put_u64(w, "members_left_out", all > MEMBERS_SHOWN_MAX ? all - MEMBERS_SHOWN_MAX : 0);
 }

@@ -18,6 +18,18 @@
 
 #define IGNORED_KEY "ignored/"
 
+/* The acknowledged alerts count, even if resolved. Without their full list, all firing ones do,
+ * apart from bystanders. */
+static bool may_be_answered(const struct standby_report *d, const struct member *m,
+                            bool is_unlisted)
+{
+    if (standby_report_covers(d, m, true))
+        return true;
+    if (!m->holds_open || member_is_bystander(m))
+        return false;
+    return is_unlisted || d->covered.n == 0 || d->covered.n >= STANDBY_ALERT_SET_MAX;
+}
+
 /* Updates all reports of the site in one pass, because a user may have acknowledged thousands. */
 static void count_teams(const struct global *g, const struct site *site,
                         const struct standby_report *unlisted)
@@ -31,11 +43,7 @@ static void count_teams(const struct global *g, const struct site *site,
             struct str team;
             uint64_t hash;
 
-            /* The acknowledged alerts count, even if resolved. Without their full list, all firing
-             * ones do. */
-            if (d == NULL || !(standby_report_covers(d, m, true) ||
-                               (m->holds_open && (d == unlisted || d->covered.n == 0 ||
-                                                  d->covered.n >= STANDBY_ALERT_SET_MAX))))
+            if (d == NULL || !may_be_answered(d, m, d == unlisted))
                 continue;
             team = m->incident != NULL ? m->incident->team->name
                                        : team_owner(node_config(g), m->s.labels)->name;

@@ -64,6 +64,12 @@ static bool is_new_key(const struct standby_key *v, size_t n, const struct stand
     return true;
 }
 
+/* M9: a bystander must not tie its site's standby to the incident, or displace other alerts. */
+static bool is_involved(const struct incident *i, const struct member *m)
+{
+    return !member_is_bystander(m) || m->covered || i->forced;
+}
+
 /* Writes the fingerprints of the incident's alerts that are firing at the edge of stream `s`. The
  * edge needs them because several incidents can share one standby ID. */
 static void write_alerts(const struct incident *i, const struct stream *s, struct json_writer *w)
@@ -71,13 +77,14 @@ static void write_alerts(const struct incident *i, const struct stream *s, struc
     size_t n = 0;
 
     json_key_array(w, "alerts");
-    for (const struct member *m = firing_index_first(i, s->site); m != NULL;
-         m = firing_index_next(m)) {
-        if (m->stream != s || !m->holds_open)
-            continue;
-        if (n++ == HINT_IDS_MAX)
-            break;
-        json_add_hex(w, m->fp);
+    for (int involved = 1; involved >= 0; involved--) {
+        for (const struct member *m = firing_index_first(i, s->site); m != NULL && n < HINT_IDS_MAX;
+             m = firing_index_next(m)) {
+            if (m->stream != s || !m->holds_open || is_involved(i, m) != involved)
+                continue;
+            n++;
+            json_add_hex(w, m->fp);
+        }
     }
     json_close_array(w);
 }
@@ -94,6 +101,8 @@ static void write_firings(const struct global *g, const struct incident *i, cons
         const struct member *own = member_find(s, m->fp);
 
         if (own != m && ((own != NULL && own->holds_open) || !stream_same_group(m->stream, s)))
+            continue;
+        if (!is_involved(i, m))
             continue;
         n++;
         if (own == m && !m->covered)
@@ -164,7 +173,7 @@ static void write_hint_fields(const struct global *g, const struct incident *i,
 
         if (n == HINT_IDS_MAX)
             break;
-        if (!m->holds_open || !is_new_key(seen, n, &x))
+        if (!m->holds_open || !is_involved(i, m) || !is_new_key(seen, n, &x))
             continue;
         seen[n++] = x;
         standby_make_id(id, x.site, x.alertname, x.service);
@@ -310,7 +319,7 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
     if (!m->holds_open || i->ends.gaps > i->ends.notified)
         return false;
     TAILQ_FOREACH (other, &i->holding, holding_link) {
-        if (!is_refired(d, other))
+        if (!member_is_bystander(other) && !is_refired(d, other))
             return false;
     }
     /* The episode may already stand for an earlier gap, whose end it overtook in the backlog. */
@@ -398,7 +407,7 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
         return true;
     if (d->covered.n > 0)
         return standby_report_covers(d, m, true);
-    return !own && was_firing_at(g, m, d->r.ack.at_wall_ms);
+    return !own && !member_is_left_out(m) && was_firing_at(g, m, d->r.ack.at_wall_ms);
 }
 
 /* Returns whether another edge of the site reports a newer firing of the same alert. After a long

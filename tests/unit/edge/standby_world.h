@@ -43,7 +43,7 @@ struct world {
     char pages[400];
     /* Follow-ups since the last check as receiver@edge:event, such as "sms@0:resolved ". */
     char followups[400];
-    char last_body[8000]; /* Body of the last page or follow-up. */
+    char last_body[16000]; /* Body of the last page or follow-up. */
 };
 
 static UNUSED void answer_receivers(struct world *w, size_t i)

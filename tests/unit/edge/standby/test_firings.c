@@ -1,76 +1,8 @@
 /* Tests which firings an answer covers on standby (M1 and M3). */
-#include "tests/unit/edge/standby_world.h"
+#include "tests/unit/edge/standby_hosts.h"
 
 #include "common/base/text/time_text.h"
 #include "edge/core/spool/spool_query.h"
-
-#define HOST(name) "DiskFull\",\"instance\":\"" name
-#define SETTINGS SITE_KEY("a") ",\"snooze\":true,\"message_links\":true"
-#define KEY_MAX 256
-#define QUIET_MS (20 * MS_PER_MIN)
-
-static const char *incident(void)
-{
-    static char id[STANDBY_ID_N + 1];
-
-    standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
-    return id;
-}
-
-static void start_standby(struct world *w, const char *federation)
-{
-    static const char *const keys[] = {SETTINGS, SETTINGS};
-
-    setup_keys(w, 2, federation, keys);
-    set_partitioned(w, true);
-    run(w, LAPSE_MS + 5 * MS_PER_S);
-}
-
-static void await_link(struct world *w, int64_t within_ms, char ret[KEY_MAX])
-{
-    const char *at;
-
-    assert_paged(w, within_ms, "sms@0 ");
-    at = strstr(w->last_body, "?key=");
-    assert_non_null(at);
-    (void)snprintf(ret, KEY_MAX, "%.*s", (int)strcspn(at + 5, "\""), at + 5);
-}
-
-static void page_first_host(struct world *w, char ret[KEY_MAX])
-{
-    start_standby(w, FEDERATION LINKED);
-    fire(w, HOST("a"), true);
-    await_link(w, 300, ret);
-}
-
-static int answer(struct world *w, size_t edge, const char *key)
-{
-    return request_with_key(w, edge, key, "POST", incident(), "/ack")->status;
-}
-
-static void act(struct world *w, const char *verb, const char *body)
-{
-    char path[80];
-
-    (void)snprintf(path, sizeof(path), INCIDENTS "/%s/%s", incident(), verb);
-    assert_int_equal(request_as(w, 1, "bob", "POST", path, body)->status, 200);
-}
-
-static void flap(struct world *w, const char *alert, int64_t gap_ms)
-{
-    fire(w, alert, false);
-    run(w, gap_ms);
-    fire(w, alert, true);
-}
-
-static void restart_all(struct world *w)
-{
-    for (size_t n = 0; n < w->n; n++)
-        cluster_net_kill(w->net, n);
-    for (size_t n = 0; n < w->n; n++)
-        cluster_net_start(w->net, n);
-    run(w, MS_PER_MIN);
-}
 
 /* Posts DiskFull as Prometheus does. The times are relative to now. */
 static void evaluate(struct world *w, size_t edge, int64_t starts_ms, int64_t ends_ms)

@@ -1,0 +1,82 @@
+#include "edge/core/standby/suppression.h"
+
+#include "common/core/model/forward_wait.h"
+#include "edge/core/standby/standby_internal.h"
+
+bool standby_row_is_suppressed(const struct spool_row *row)
+{
+    return row->suppressed.n > 0 && !str_eq_c(row->suppressed, FORWARD_WAIT_CAUSE);
+}
+
+enum standby_standing standby_suppressed_standing(const struct standby_incident *i,
+                                                  const struct standby_firing *f,
+                                                  bool has_global_answer)
+{
+    /* The answer shows that the incident was about this alert before standby began. */
+    if (f == NULL)
+        return has_global_answer ? STANDBY_SUPPRESSED : STANDBY_BYSTANDER;
+    /* A user has answered an incident that has only suppressed alerts. */
+    if (f->covered && i->shows_bystanders)
+        return STANDBY_SUPPRESSED;
+    if (f->ended || f->bystander || i->resolved_mono_ms != 0)
+        return STANDBY_BYSTANDER;
+    return STANDBY_SUPPRESSED;
+}
+
+void standby_set_standing(struct standby_incident *i, struct standby_firing *f,
+                          enum standby_standing standing, struct now now)
+{
+    bool suppressed = standing != STANDBY_UNSUPPRESSED, bystander = standing == STANDBY_BYSTANDER;
+
+    if (f->suppressed && !suppressed)
+        f->unsuppressed_wall_ms = now.wall_ms;
+    if (f->bystander && !bystander)
+        f->joined_mono_ms = now.mono_ms;
+    i->firings_changed |= f->suppressed != suppressed || f->bystander != bystander;
+    f->suppressed = suppressed;
+    f->bystander = bystander;
+}
+
+static bool has_lost_unsuppressed(const struct standby_incident *i)
+{
+    /* Gaps are not stored, so after a restart a resolve may be older than the suppression. */
+    if (i->restored)
+        return false;
+    STANDBY_EACH_FIRING (i, f) {
+        if (!f->suppressed && !f->ended && f->resolved_mono_ms == 0)
+            return true;
+    }
+    return false;
+}
+
+void standby_leave_suppressed(struct standby_incident *i, struct now now)
+{
+    const struct standby_observation before = i->seen;
+
+    if (i->firing.n > 0 || i->seen.involved == 0 || !has_lost_unsuppressed(i))
+        return;
+    STANDBY_EACH_FIRING (i, f) {
+        if (!f->seen)
+            continue;
+        standby_set_standing(i, f, STANDBY_BYSTANDER, now);
+        f->returned = true;
+    }
+    i->seen = STANDBY_NOTHING_SEEN;
+    i->seen.coverage_grew = before.coverage_grew;
+    i->seen.forced_wall_ms = before.forced_wall_ms;
+}
+
+void standby_show_bystanders(struct standby *s, struct standby_incident *i, struct now now)
+{
+    int64_t from_ms = i->has_fired ? i->resolved_mono_ms + s->reopen_ms : now.mono_ms;
+
+    i->shows_bystanders = false;
+    if (i->seen.involved > 0 || i->suppressed.n == 0)
+        return;
+    if (from_ms > now.mono_ms) {
+        s->acks_end_mono_ms = min_i64(s->acks_end_mono_ms, from_ms);
+        return;
+    }
+    i->shows_bystanders = true;
+    i->global_id[0] = '\0'; /* That ID belongs to the resolved incident. */
+}
