@@ -1,9 +1,9 @@
 #include "global/core/firings/message_subject.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/model/forward_wait.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/standing.h"
 #include "global/core/sites/reported_alerts.h"
 
 /* The order of the alerts and sites in a message. */
@@ -12,16 +12,10 @@ enum rank {
     RANK_ANSWERED,
     RANK_EXPIRED,
     RANK_RESOLVED,
-    RANK_RESOLVED_SUPPRESSED,
+    RANK_RESOLVED_BYSTANDER,
     RANK_SUPPRESSED,
     RANKS
 };
-
-/* M9: a wait for group_wait is no suppression. */
-static bool is_suppressed(const struct member *m)
-{
-    return m->silenced || (member_suppressed(m) && !str_eq_c(m->s.suppressed, FORWARD_WAIT_CAUSE));
-}
 
 /* M1: returns whether the alert has timed out, and its sender has resolved it at no edge. */
 static bool has_only_expired(const struct member *m)
@@ -41,9 +35,11 @@ static bool has_only_expired(const struct member *m)
 static enum rank rank_of(const struct member *m)
 {
     if (m->holds_open)
-        return is_suppressed(m) ? RANK_SUPPRESSED : m->covered ? RANK_ANSWERED : RANK_UNANSWERED;
-    if (m->silenced || m->s.suppressed_until_wall_ms > 0)
-        return RANK_RESOLVED_SUPPRESSED;
+        return member_is_left_out(m) ? RANK_SUPPRESSED
+               : m->covered          ? RANK_ANSWERED
+                                     : RANK_UNANSWERED;
+    if (member_is_bystander(m))
+        return RANK_RESOLVED_BYSTANDER;
     return has_only_expired(m) ? RANK_EXPIRED : RANK_RESOLVED;
 }
 
@@ -105,10 +101,13 @@ static void rank_site(const struct incident *i, const struct member *m, enum ran
         ranks[site - i->sites.v] |= BIT(rank);
 }
 
-/* A site without members has had alerts that have since resolved. */
-static enum rank first_rank(unsigned ranks)
+/* A site without members has had alerts that have since resolved, or moved to the next generation.
+ */
+static enum rank first_rank(const struct incident *i, unsigned ranks)
 {
-    return ranks != 0 ? (enum rank)__builtin_ctz(ranks) : RANK_RESOLVED;
+    if (ranks == 0)
+        return i->standings.moved > 0 ? RANK_SUPPRESSED : RANK_RESOLVED;
+    return (enum rank)__builtin_ctz(ranks);
 }
 
 static void list_sites(struct message_subject *s, const struct incident *i, const unsigned *ranks,
@@ -118,7 +117,7 @@ static void list_sites(struct message_subject *s, const struct incident *i, cons
 
     for (enum rank rank = 0; rank < RANKS && (rank <= RANK_RESOLVED || s->sites_n == 0); rank++) {
         for (size_t k = 0; k < i->sites.n; k++) {
-            if (first_rank(ranks[k]) == rank)
+            if (first_rank(i, ranks[k]) == rank)
                 sites[s->sites_n++] = arena_str(a, str_from(i->sites.v[k]));
         }
     }
@@ -144,7 +143,7 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
     struct listed_members by_rank[RANKS] = {0};
     unsigned *site_ranks = ARENA_ARRAY(a, unsigned, i->sites.n + 1);
     struct message_subject s = {0};
-    bool has_suppressed = false;
+    bool has_suppressed = i->standings.moved > 0;
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
@@ -154,12 +153,11 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
 
         rank_site(i, m, rank, site_ranks);
         has_suppressed |= rank > RANK_RESOLVED;
-        if (!m->holds_open && event != NOTICE_RESOLVED)
-            continue;
-        add_member(&by_rank[rank], m);
-        s.expired_n += !m->holds_open && has_only_expired(m);
+        if (m->holds_open || event == NOTICE_RESOLVED)
+            add_member(&by_rank[rank], m);
     }
-    for (enum rank rank = 0; rank < RANK_SUPPRESSED; rank++)
+    s.expired_n = by_rank[RANK_EXPIRED].total;
+    for (enum rank rank = 0; rank <= RANK_RESOLVED; rank++)
         add_members(&s.named, &by_rank[rank]);
     if (s.named.n == 0 && (!i->resolved || i->forced)) {
         s.named = by_rank[RANK_SUPPRESSED];
@@ -167,6 +165,8 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
         return s;
     }
     s.suppressed = by_rank[RANK_SUPPRESSED];
+    if (event == NOTICE_RESOLVED)
+        s.suppressed.total += i->standings.moved;
     if (s.named.n + s.suppressed.n > PAGE_ALERTS_MAX)
         s.suppressed.n = PAGE_ALERTS_MAX - s.named.n;
     s.title = arena_str(a, has_suppressed ? title_without_suppressed(i, a) : str_from(i->title));
@@ -187,7 +187,7 @@ struct notice_alert *listed_members_copy(const struct listed_members *l, struct 
                                      .starts_wall_ms = m->s.starts_wall_ms,
                                      .ends_wall_ms = firing ? WALL_ABSENT : m->s.ends_wall_ms,
                                      .resolved = !firing,
-                                     .suppressed = firing && is_suppressed(m),
+                                     .suppressed = firing && member_is_left_out(m),
                                      .expired = !firing && has_only_expired(m),
                                      .generator_url = arena_str(a, m->s.generator_url),
                                      .fp = m->fp};

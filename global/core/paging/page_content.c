@@ -131,7 +131,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
     struct label *group = ARENA_ARRAY(a, struct label, 1);
     struct notice *n = ARENA_NEW(a, struct notice);
     const struct message_subject subject = add_subject(i, page, a);
-    const struct ack *snooze = page->event == NOTICE_ACKNOWLEDGED ? ack_current_snooze(i) : NULL;
+    const struct ack *snooze = page->event == NOTICE_ACKNOWLEDGED ? ack_announced_snooze(i) : NULL;
     struct notice_alert *alerts = listed_members_copy(&subject.named, a);
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
@@ -276,7 +276,10 @@ static bool has_open_successor(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
-    return d != NULL && d->last != NULL && d->last != i && !d->last->resolved;
+    if (d == NULL || d->last == NULL || d->last == i || d->last->resolved)
+        return false;
+    /* M9: alerts that have always been suppressed are no return of the problem. */
+    return TAILQ_EMPTY(&d->last->holding) || incident_involved_count(d->last) > 0;
 }
 
 static struct notice_page *followup_details(const struct global *g, const struct incident *i,

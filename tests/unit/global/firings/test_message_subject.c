@@ -63,14 +63,22 @@ static void report(struct world *w, struct report r)
 #define REPORT(w, ...) report((w), (struct report){__VA_ARGS__})
 #define SILENCED .suppressed = "silence:1"
 
-static void run(struct world *w, int seconds)
+static void run_with_status(struct world *w, int seconds, int status)
 {
     for (int n = 0; n < seconds; n++) {
         grant(w, fra_e1, UUID_A);
         grant(w, ams_e1, UUID_C);
         advance(w, MS_PER_S);
-        deliver_all(w);
+        for (size_t k = 0; k < w->sent.n; k++) {
+            if (!w->sent.v[k].done && !w->sent.v[k].cancelled)
+                deliver(w, k, SEND_ANSWERED, status);
+        }
     }
+}
+
+static void run(struct world *w, int seconds)
+{
+    run_with_status(w, seconds, 200);
 }
 
 static size_t occurrences(const char *text, const char *part)
@@ -147,6 +155,31 @@ static void a_requested_page_names_suppressed_alerts_if_there_are_no_others(void
     world_clear(&w);
 }
 
+static void a_resolved_notification_only_counts_the_suppressed_alerts(void **state UNUSED)
+{
+    for (int is_late = 0; is_late < 2; is_late++) {
+        struct world w;
+
+        start(&w, CONFIG("false"));
+        for (unsigned host = 1; host <= 3; host++)
+            REPORT(&w, AMS, host, "Reboot", SILENCED);
+        REPORT(&w, FRA, 4);
+        run(&w, 2);
+        REPORT(&w, AMS, 3, "Reboot", .ended = "timeout");
+        REPORT(&w, FRA, 4, .ended = "explicit");
+        /* The receiver is down until the suppressed alerts have moved to the next generation. */
+        run_with_status(&w, is_late ? 400 : 0, 503);
+        run(&w, 120);
+        assert_int_equal(count(&w), 1 + is_late);
+        assert_contains(last_to(&w, TEXT), "Resolved: Down (db) at fra1\\nNo response (db4)\\n"
+                                           "2 other alerts are firing but suppressed.\\n");
+        assert_contains(last_to(&w, HOOK), "\"suppressed_alerts\":2");
+        assert_contains(last_to(&w, HOOK), "\"truncatedAlerts\":0");
+        assert_null(strstr(last_to(&w, HOOK), "Reboot"));
+        world_clear(&w);
+    }
+}
+
 static void a_resolved_notification_says_which_alerts_only_expired(void **state UNUSED)
 {
     static const struct {
@@ -215,6 +248,7 @@ int main(void)
         cmocka_unit_test(a_page_leads_with_the_unanswered_alerts_and_their_sites),
         cmocka_unit_test(an_alert_is_named_unless_every_edge_suppresses_it),
         cmocka_unit_test(a_requested_page_names_suppressed_alerts_if_there_are_no_others),
+        cmocka_unit_test(a_resolved_notification_only_counts_the_suppressed_alerts),
         cmocka_unit_test(a_resolved_notification_says_which_alerts_only_expired),
         cmocka_unit_test(a_digest_counts_suppressed_and_expired_alerts),
     };
