@@ -10,6 +10,7 @@
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
+#include "global/core/incident/urgency.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
@@ -157,6 +158,16 @@ static bool outlasts_wait_step(const struct member *m, const struct policy *p)
                                  duration_ms(m) >= p->steps[0].delay_ms + FIRST_PAGE_MS);
 }
 
+/* Returns whether support hours would have kept the episode from paging even without an outage. */
+static bool waited_for_support_hours(const struct global *g, const struct member *m,
+                                     const struct team *team)
+{
+    int64_t began_ms = node_now(g).wall_ms - (node_now(g).mono_ms - m->firing.episode.from_mono_ms);
+
+    return urgency_defers_span(g, team, rule_for(node_config(g), m->s.labels), began_ms,
+                               began_ms + duration_ms(m) - FIRST_PAGE_MS);
+}
+
 static void describe(struct missed *x, const struct member *m, struct str title, struct arena *a)
 {
     struct str at = time_rfc3339_ms(a, standby_clamp_time(m->s.first_seen_wall_ms));
@@ -188,7 +199,8 @@ void missed_alerts_note(struct global *g, const struct member *m, struct out *ou
     struct subject subject = subject_of(g, m, out_arena(out));
     uint64_t firing_id = standby_site_firing_id(member_site(m), m->fp, m->s.starts_wall_ms);
 
-    if (!outlasts_wait_step(m, subject.team->policy))
+    if (!outlasts_wait_step(m, subject.team->policy) ||
+        waited_for_support_hours(g, m, subject.team))
         return;
     HASH_FIND(hh, t->by_key, subject.key.p, subject.key.n, x);
     if (x == NULL) {

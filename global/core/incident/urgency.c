@@ -69,16 +69,19 @@ static const struct rule *rule_of(const struct global *g, const struct incident 
     return NULL;
 }
 
-/* Returns the support hours that the incident depends on, or NULL if there are none. */
-static const struct support_hours *hours_of(const struct incident *i, const struct rule *rule)
+static const struct support_hours *team_hours(const struct team *t)
 {
-    const struct team *t = i->team;
-
-    if (rule == NULL || rule->outside_hours == OUTSIDE_HOURS_PAGE || incident_outranks(i))
-        return NULL;
     while (t != NULL && t->support_hours == NULL)
         t = t->parent;
     return t != NULL ? t->support_hours : NULL;
+}
+
+/* Returns the support hours that the incident depends on, or NULL if there are none. */
+static const struct support_hours *hours_of(const struct incident *i, const struct rule *rule)
+{
+    if (rule == NULL || rule->outside_hours == OUTSIDE_HOURS_PAGE || incident_outranks(i))
+        return NULL;
+    return team_hours(i->team);
 }
 
 static bool is_outside(const struct global *g, const struct support_hours *h, int64_t wall_ms)
@@ -134,6 +137,15 @@ int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int
         wall_ms = max_i64(wall_ms, node_now(g).wall_ms);
     next_ms = support_hours_next(h, wall_ms, zones(g));
     return next_ms > wall_ms ? next_ms - offset_ms : mono_ms;
+}
+
+bool urgency_defers_span(const struct global *g, const struct team *team, const struct rule *rule,
+                         int64_t from_wall_ms, int64_t to_wall_ms)
+{
+    const struct support_hours *h = team_hours(team);
+
+    return h != NULL && rule->outside_hours == OUTSIDE_HOURS_WAIT &&
+           support_hours_next(h, from_wall_ms, zones(g)) > to_wall_ms;
 }
 
 bool incident_is_deferred(const struct global *g, const struct incident *i)

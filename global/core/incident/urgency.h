@@ -8,8 +8,9 @@
 
 struct global;
 struct incident;
-
 struct member;
+struct rule;
+struct team;
 
 /* These functions maintain `urgency_rule`, after a reload and when an alert begins to fire. */
 void urgency_bind(const struct global *g, struct incident *i);
@@ -22,6 +23,9 @@ bool incident_is_deferred(const struct global *g, const struct incident *i);
 /* Returns whether the incident has been deferred for so long that no page from within support hours
  * can still be waiting for a digest. */
 bool incident_pages_are_deferred(const struct global *g, const struct incident *i);
+/* Returns whether an alert of this team and rule waits for support hours during the whole span. */
+bool urgency_defers_span(const struct global *g, const struct team *team, const struct rule *rule,
+                         int64_t from_wall_ms, int64_t to_wall_ms);
 /* Returns when a step that is due at `mono_ms` may be taken. That is `mono_ms` itself, unless the
  * step has to wait for support hours. */
 int64_t urgency_defer_mono(const struct global *g, const struct incident *i, int64_t mono_ms);

@@ -128,6 +128,41 @@ static void two_nodes_share_one_alarm(void **state UNUSED)
     pair_free(p);
 }
 
+#define WITH_HOURS(begin, end, outside) \
+    RECEIVERS \
+    "teams:\n" \
+    "- name: root\n" \
+    "  escalation_policy: p\n" \
+    "  support_hours:\n" \
+    "    time_zone: UTC\n" \
+    "    time_intervals: [{times: [{start_time: '" begin "', end_time: '" end "'}]}]\n" \
+    "- {name: plat, owns: ['team=plat'], escalation_policy: p}\n" \
+    "escalation_policies: [{name: p, steps: [{notify: [{receiver: pager}], delay: 1h}]}]\n" \
+    "rules: [{name: r, matchers: ['alertname=A1'], outside_support_hours: " outside "}]\n"
+
+/* The alert fires from 22:03:20 to 22:08:20, and is reported at 22:13:20. */
+static void an_alert_that_waited_for_support_hours_raises_no_alarm(void **state UNUSED)
+{
+    static const struct {
+        const char *config;
+        size_t alarms;
+    } cases[] = {
+        {WITH_HOURS("09:00", "17:00", "wait"), 0}, {WITH_HOURS("22:10", "23:00", "wait"), 0},
+        {WITH_HOURS("22:08", "23:00", "wait"), 1}, {WITH_HOURS("09:00", "22:04", "wait"), 1},
+        {WITH_HOURS("09:00", "17:00", "low"), 1},
+    };
+
+    for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
+        struct world w;
+
+        world_init_config(&w, "g1", cases[n].config);
+        report(&w, 1, "plat", "\"age_ms\":600000,\"resolved_age_ms\":300000");
+        run(&w, 90);
+        assert_int_equal(pages_to(&w, "http://pager/"), cases[n].alarms);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +170,7 @@ int main(void)
         cmocka_unit_test(a_restart_neither_loses_nor_repeats_the_alarm),
         cmocka_unit_test(an_alert_that_would_not_have_paged_raises_no_alarm),
         cmocka_unit_test(an_incident_that_resolves_without_paging_duty_is_listed),
+        cmocka_unit_test(an_alert_that_waited_for_support_hours_raises_no_alarm),
         cmocka_unit_test(two_nodes_share_one_alarm),
     };
 
