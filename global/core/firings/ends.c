@@ -1,6 +1,7 @@
 #include "global/core/firings/ends.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/stale_state.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/named_firings.h"
@@ -29,11 +30,20 @@ static bool has_firing_episode(const struct incident *i, const struct firing_set
     return false;
 }
 
+static bool ends_show_start(const struct incident *i, const struct member *m)
+{
+    return i->reopenings.last_wall_ms > incident_end_wall_ms(i) &&
+           is_same_firing(i->reopenings.last_wall_ms, member_start_wall_ms(m));
+}
+
 bool ends_include(const struct incident *i, const struct member *m)
 {
     /* M9: the end of a suppression has ended the gap, so no row identifies it. */
     if (m->suppression.spans_gap)
         return m->incident == i && i->ends.gaps > m->gaps;
+    /* Another node has reopened the incident for this episode, as another edge reported it. */
+    if (i->resolved && ends_show_start(i, m))
+        return true;
     for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
         if (p->holds_open && p->s.starts_wall_ms == m->s.starts_wall_ms &&
             p->firing.episode.from_mono_ms > m->firing.previous.to_mono_ms &&

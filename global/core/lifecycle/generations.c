@@ -107,9 +107,7 @@ int64_t generation_gap_ms(const struct global *g, const struct incident *last,
     if (m->suppression.spans_gap && !ends_include(last, m))
         return node_now(g).mono_ms - incident_idle_since_mono(last);
     if (incident_has_paged_or_acked(last, m) || unrelayed_firing_peer(g, last).n > 0 ||
-        ends_include(last, m) ||
-        (last->reopenings.last_wall_ms > incident_end_wall_ms(last) &&
-         is_same_firing(last->reopenings.last_wall_ms, member_start_wall_ms(m))))
+        ends_include(last, m))
         return 0;
     /* This node's clock has gone back, so a restart has lost the age of the resolve. */
     if (last->resolved_wall_ms > node_now(g).wall_ms &&
