@@ -19,7 +19,7 @@ struct position {
     bool to_assignee;  /* With `to_acker`, the round pages the assignee instead. */
     bool skips_wait;   /* With `to_acker`, the policy then begins after its `wait` step. */
     bool is_retry;     /* This round has only the steps that reached no one, and is the last. */
-    bool is_escalated; /* A request to escalate has chosen this step. */
+    bool is_escalated; /* A request to escalate has led here instead of to the next step. */
     /* The number of the policy's first step with recipients when this step was taken, which is 1
      * or 2. If it is 0, `step` refers to the current policy. */
     unsigned first_paging_step;

@@ -1,7 +1,6 @@
 #include "global/core/firings/named_firings.h"
 
 #include "common/base/vec.h"
-#include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
@@ -119,18 +118,12 @@ void named_record_undelivered(const struct global *g, struct incident *i, const 
     }
 }
 
-static bool is_in_gap(const struct global *g, const struct incident *i, const struct member *m)
-{
-    return !m->s.firing && m->gaps >= i->ends.notified &&
-           node_now(g).mono_ms - m->firing.episode.to_mono_ms < node_config(g)->reopen_window_ms;
-}
-
 /* M9: an answer covers suppressed firings only if the incident has no others. */
 static bool answer_omits(const struct global *g, const struct incident *i, const struct member *m)
 {
     if (!i->resolved && i->standings.firing[STANDING_UNSUPPRESSED] == 0)
         return false;
-    return member_is_left_out(m) && (m->holds_open || is_in_gap(g, i, m));
+    return member_is_left_out(m) && (m->holds_open || member_is_in_gap(g, i, m));
 }
 
 /* Adds the firings of the earlier messages, and returns whether the list has all of them. */
@@ -170,7 +163,7 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
     /* An alert counts if any edge reports it as unsuppressed. M3: an answer during a gap counts,
      * even if no page has named that firing. */
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (!answer_omits(g, i, m) && (m->holds_open || is_in_gap(g, i, m)))
+        if (!answer_omits(g, i, m) && (m->holds_open || member_is_in_gap(g, i, m)))
             fits &= list_member(ret, m);
     }
     /* An older release would take cursors as an answer for the suppressed firings too. */
@@ -184,7 +177,7 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
 
 /* A step counts too, because it may have had no recipient or have been taken by an older release.
  * It does not count for a firing that only failed messages have listed. */
-static bool is_named(const struct global *g, const struct incident *i, const struct member *m)
+bool named_includes(const struct global *g, const struct incident *i, const struct member *m)
 {
     const struct firing_set stepped = incident_stepped_firings(i);
     bool has_failed = false;
@@ -202,7 +195,7 @@ static bool is_named(const struct global *g, const struct incident *i, const str
 
 bool named_awaits_page(const struct global *g, const struct incident *i, const struct member *m)
 {
-    return !m->covered && !member_suppressed(m) && !is_named(g, i, m);
+    return !m->covered && !member_suppressed(m) && !named_includes(g, i, m);
 }
 
 void named_note_member(struct global *g, struct incident *i, struct member *m)
@@ -223,8 +216,11 @@ void named_note_member(struct global *g, struct incident *i, struct member *m)
         message_facts_extend(&i->messages, message, &late);
         firing_set_clear(&late);
     }
-    if ((i->unnamed_since_mono_ms == 0 || i->terminal != NULL) && named_awaits_page(g, i, m))
-        new_alert_begin_wait(g, m, &m->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);
+    if (!named_awaits_page(g, i, m))
+        return;
+    if (m->firing.unnamed_mono_ms == 0)
+        facts_note_new_firing(&i->facts, node_now(g).wall_ms);
+    new_alert_begin_wait(g, m, &m->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);
 }
 
 void named_review(const struct global *g, struct incident *i)
@@ -252,7 +248,7 @@ bool named_all_are_new(const struct global *g, const struct incident *i)
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered && !stays_suppressed(g, m) && is_named(g, i, m))
+        if (!m->covered && !stays_suppressed(g, m) && named_includes(g, i, m))
             return false;
     }
     return i->unnamed_since_mono_ms != 0;

@@ -30,5 +30,7 @@ void named_review(const struct global *g, struct incident *i);
 bool named_all_are_new(const struct global *g, const struct incident *i);
 /* Returns whether a step or an ack of the incident has included the member's last episode. */
 bool incident_has_paged_or_acked(const struct incident *i, const struct member *m);
+/* Returns whether a page has named the member's firing. */
+bool named_includes(const struct global *g, const struct incident *i, const struct member *m);
 /* Returns whether the member's firing is unanswered and unsuppressed, and no page has named it. */
 bool named_awaits_page(const struct global *g, const struct incident *i, const struct member *m);

@@ -31,6 +31,7 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/core/escalation/decide/input.h"
 #include "common/core/escalation/facts/record.h"
 #include "common/core/escalation/position.h"
 #include "common/core/escalation/stale_state.h"
@@ -139,6 +140,10 @@ struct incident {
     /* ---- firings/ends.c and firings/named_firings.c ---- */
     int64_t refired_mono_ms;       /* `ends.at_wall_ms` on this node's monotonic clock. */
     int64_t unnamed_since_mono_ms; /* Since when a firing has been in no page, or 0. */
+
+    /* ---- firings/run_firings.c ---- */
+    struct only_unnamed only_unnamed;
+    struct relapse relapse;
 
     /* ---- incident/timeline.c and incident/multisite_throttle.c ---- */
     struct timeline timeline;

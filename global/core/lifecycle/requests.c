@@ -48,11 +48,13 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
     struct next_step next = decide_successor(in);
 
     if (action_is(d, ACTION_ESCALATED)) {
-        if ((d->urgent && i->low_urgency_step) || escalation_restarts(g, i))
+        if (d->urgent && i->low_urgency_step)
+            return policy_pages(g, i, decide_restart(in, d->by), a);
+        if (escalation_restarts(g, i))
             next.at = decide_restart(in, d->by);
-        else if (!next.exists)
+        else if (!next.exists || next.at.is_retry)
             next.at = (struct position){.phase = 1};
-        return policy_pages(g, i, next.at, a);
+        return policy_pages(g, i, decide_escalation(in, next.at, d->by), a);
     }
     if (action_is(d, ACTION_RESPONDER) || action_target(d) != NAMES_TEAM)
         return targets_plan(decide_request_recipients(in, d), a);
@@ -78,10 +80,20 @@ static void set_recipients(struct incident_action *d, struct planned_pages pages
     str_copy(d->recipients, sizeof(d->recipients), buf_str(&names));
 }
 
+static bool are_only_for(struct planned_pages pages, const char *user)
+{
+    for (size_t n = 0; n < pages.n; n++) {
+        if (pages.v[n].user.n == 0 || !str_eq_c(pages.v[n].user, user))
+            return false;
+    }
+    return pages.n > 0;
+}
+
 int request_check(const struct global *g, const struct incident *i, struct incident_action *d,
                   struct err *err)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
+    struct planned_pages pages;
     struct str old_node = node_lacking(g, CAN_OUTRANK);
     bool has_ended =
         action_is(d, ACTION_ESCALATED) && !decision_successor(g, i).exists && !incident_has_ack(i);
@@ -97,7 +109,12 @@ int request_check(const struct global *g, const struct incident *i, struct incid
                        d->urgent   ? "raising the urgency"
                        : has_ended ? "escalating after the last step"
                                    : "requests for suppressed incidents");
-    set_recipients(d, first_pages(g, i, d, a));
+    pages = first_pages(g, i, d, a);
+    set_recipients(d, pages);
+    if (action_is(d, ACTION_ESCALATED) && !d->urgent && are_only_for(pages, d->by))
+        return err_set(err, -ENOENT,
+                       "no one but you is on call for the remaining steps or for the root team; "
+                       "page a user instead");
     if (d->recipients[0] != '\0')
         return 0;
     if (action_is(d, ACTION_ESCALATED))

@@ -12,6 +12,7 @@
 #include "global/core/incident/pagerduty_ack_id.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
+#include "global/core/oncall/absences.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/unreachable_sites.h"
@@ -68,6 +69,15 @@ static bool target_is(const void *context, const char *target, enum target_trait
     return target_has_trait(node_config(of->g), str_from(target), trait);
 }
 
+static bool is_absent(const struct global *g, const struct person *p)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct absences all = absences_select(overrides_all(g), node_now(g).wall_ms, a);
+    int64_t until_ms = TIME_NEVER;
+
+    return absences_include(&all, p, node_now(g).wall_ms, &until_ms);
+}
+
 static bool user_is(const void *context, struct str user, enum user_trait trait)
 {
     const struct gathered *of = context;
@@ -75,6 +85,8 @@ static bool user_is(const void *context, struct str user, enum user_trait trait)
                                  ? global_config_user_with_access(node_config(of->g), user)
                                  : global_config_find_user(node_config(of->g), user);
 
+    if (trait == USER_IS_ABSENT)
+        return p != NULL && is_absent(of->g, p);
     if (p == NULL || trait != USER_HAS_LOW_URGENCY_RULE)
         return p != NULL;
     for (size_t n = 0; n < p->rules_n; n++) {
@@ -102,13 +114,6 @@ static bool is_in_group(const void *context, const struct incident_action *reque
     const struct gathered *of = context;
 
     return targets_group_has(node_config(of->g), request, user);
-}
-
-static bool acker_is_on_call(const void *context)
-{
-    const struct gathered *of = context;
-
-    return ack_coverage_user_to_page(of->g, of->i) != NULL;
 }
 
 static unsigned severity(const void *context, unsigned at_least)
@@ -140,7 +145,6 @@ static const struct decide_lookups lookups = {
     .user_is = user_is,
     .sent_page_is = sent_page_is,
     .is_in_group = is_in_group,
-    .acker_is_on_call = acker_is_on_call,
     .severity = severity,
     .severity_name = severity_name,
     .is_confirmed = is_confirmed,
@@ -180,6 +184,8 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
                               struct decide_input *in)
 {
     in->firings.are_all_new = i->resumed_mono_ms != 0 && named_all_are_new(g, i);
+    in->firings.only_unnamed = i->only_unnamed;
+    in->firings.relapse = i->relapse;
     in->firings.inhibited_until_ms = incident_outranks(i) ? 0 : i->inhibition.wait_until_mono_ms;
     in->urgency.hours_begin_ms = urgency_restart_mono(g, i, false);
     in->urgency.finished_hours_begin_ms = urgency_restart_mono(g, i, true);

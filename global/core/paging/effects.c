@@ -43,8 +43,13 @@ static void report_answer_end(struct global *g, struct incident *i, const struct
 static void report_partial_end(struct global *g, struct incident *i, const struct answer_end *end,
                                struct out *out)
 {
+    size_t uncovered = i->new_alerts.n;
+    bool had_firings = ack_list_covers_unsuppressed(&i->acks), uncovers;
+
     report_answer_end(g, i, end, out);
-    if (answers_leave_no_run(&i->shared, end->had_stopped_run))
+    uncovers = incident_has_ack(i) ? i->new_alerts.n > uncovered : had_firings;
+    /* M3: a finished run for other firings would never name these. */
+    if (answers_leave_no_run(&i->shared, end->had_stopped_run) || (uncovers && i->terminal != NULL))
         incident_restart_run(g, i, STR_EMPTY);
 }
 
@@ -94,6 +99,15 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
         incident_log(i, out, "ack refused");
 }
 
+static bool ends_snooze(const struct incident *i, const struct new_facts *facts)
+{
+    VEC_EACH (facts, const struct new_fact, fact) {
+        if (fact->kind == FACT_ANSWER_ENDED && &i->acks.v[fact->index] == ack_current_snooze(i))
+            return true;
+    }
+    return false;
+}
+
 /* Explains the facts before they are recorded. `why` is NULL if their rule ends no answer. */
 static struct answer_end explain_answer_end(const struct incident *i, const struct new_facts *facts,
                                             struct arena *a)
@@ -113,7 +127,7 @@ static struct answer_end explain_answer_end(const struct incident *i, const stru
         return answer_end_of(i, STR("reopen_window"),
                              "the incident was resolved but is firing again");
     case RULE_ANSWERS_EXPIRED:
-        if (ack_current_snooze(i) != NULL)
+        if (ends_snooze(i, facts))
             return answer_end_of(i, STR(SNOOZE_ACTOR),
                                  "the snooze ended before the incident was resolved");
         return answer_end_of(i, STR("ack_timeout"),
@@ -218,6 +232,9 @@ static void report_pages(struct global *g, struct incident *i, const struct new_
         report_empty_request(g, i, &i->actions.v[facts->v[0].index], out);
     else if (facts->rule == RULE_REMOVED_RECEIVER)
         report_removed_receiver(i, facts->v[0].page.target, new_facts_have(facts, FACT_PAGE), out);
+    else if (facts->rule == RULE_UNNAMED_FIRINGS)
+        incident_add_entry(g, i, out, "new alerts", STR_EMPTY,
+                           STR("the alerts in the earlier pages are resolved or suppressed"));
     else if (facts->rule == RULE_SEVERITY)
         incident_add_entry(g, i, out, "severity", STR_EMPTY,
                            str_from(severity_name(i->severity_paged)));
@@ -237,7 +254,8 @@ static bool record_fact(struct global *g, struct incident *i, const struct new_f
     changed = facts_add(&i->facts, fact, node_now(g));
     if (fact->kind == FACT_STEP || fact->kind == FACT_RESET)
         incident_start_timers(g, i);
-    if (fact->kind == FACT_STEP) {
+    if (fact->kind == FACT_STEP || fact->kind == FACT_SPACED_PAGE) {
+        i->only_unnamed.is_set = i->relapse.is_set = false;
         i->unnamed_since_mono_ms = 0;
         incident_record_known_rows(i);
     }

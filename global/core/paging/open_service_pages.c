@@ -98,12 +98,13 @@ static bool is_open(const struct global *g, const struct incident *i, const stru
 }
 
 /* Returns whether the page has no new reason. A step that a person has requested has `by` set, and
- * is not a plain repeat. An "ack_ended" page counts as a repeat here, because is_open compares
- * levels to decide whether the service needs a new page. */
+ * is not a plain repeat. Neither is a page for unnamed firings, which has a number. An "ack_ended"
+ * page counts as a repeat here, because is_open compares levels to decide whether the service needs
+ * a new page. */
 static bool is_plain_repeat(const struct page *page, const struct notice_page *notice)
 {
     return page->reason.reminder > 0 || reason_is(&page->reason, REASON_ACK_ENDED) ||
-           (reason_is(&page->reason, REASON_STEP) && notice->by.n == 0);
+           (reason_is(&page->reason, REASON_STEP) && page->reason.number == 0 && notice->by.n == 0);
 }
 
 void service_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,

@@ -4,6 +4,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/firings/named_firings.h"
+#include "global/core/firings/run_firings.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
@@ -191,6 +192,15 @@ static bool end_expired_answers(struct global *g, struct incident *i, struct out
     return incident_record(g, i, &facts, out);
 }
 
+static bool page_unnamed_firings(struct global *g, struct incident *i, struct out *out)
+{
+    struct new_facts facts CLEARED_FACTS = {.n = 0};
+
+    if (i->only_unnamed.is_set && escalate_may_send(g, i))
+        facts = decide_facts(DECISION_INPUT(g, i, INPUT_WAKE_UP), RULE_BIT(RULE_UNNAMED_FIRINGS));
+    return incident_record(g, i, &facts, out);
+}
+
 /* Returns whether this node may claim a step now, and stores that step in *ret. If it returns
  * false, the incident is checked again when the obstacle may be gone.
  *
@@ -208,6 +218,8 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     if ((who != PAGER_NONE || has_duty_while_suppressed(g, i) ||
          (ack_current_snooze(i) != NULL && ignores_snoozes(g, winner))) &&
         end_expired_answers(g, i, out))
+        return false;
+    if (who != PAGER_NONE && page_unnamed_firings(g, i, out))
         return false;
     *ret = decision_of(g, i).next;
     if (ret->due_mono_ms > node_now(g).mono_ms || who == PAGER_NONE || !escalate_may_send(g, i)) {
@@ -244,6 +256,7 @@ void reconcile_wake_up(struct global *g, struct incident *i, struct out *out)
     struct new_facts facts CLEARED_FACTS = {.n = 0};
     struct next_step next;
 
+    run_firings_review(g, i);
     if (!may_claim(g, i, who, winner, &next, out))
         return;
     i->step_doubt = doubt_of_next_step(g, i, who == PAGER_OTHER);
@@ -401,8 +414,18 @@ static void watch_removed_receivers(struct global *g, struct incident *i)
     }
 }
 
+/* M4: a run ends with its firings, so the next uncovered firing begins a new one. */
+static void end_run_without_firings(struct global *g, struct incident *i)
+{
+    if (!run_firings_have_ended(g, i) || pager_role(g, i) != PAGER_SELF)
+        return;
+    facts_answers_end_run(&i->facts);
+    incident_changed(g, i);
+}
+
 void reconcile(struct global *g, struct incident *i, struct out *out)
 {
+    end_run_without_firings(g, i);
     pauses_observe(g, i);
     claim_for_responders(g, i);
     reconcile_facts(g, i, RULES_AFTER_CHANGE, out);
@@ -415,6 +438,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
         if (i->terminal != NULL)
             named_review(g, i);
     }
+    run_firings_review(g, i);
     pages_review(g, i, out);
     followups_review(g, i, out);
     reconcile_schedule(g, i);

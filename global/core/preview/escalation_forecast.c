@@ -100,6 +100,7 @@ static void advance(struct forecast *f)
     if (acks_end > node_now(f->g).mono_ms)
         return;
     record(f, decide_facts(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP));
+    i->new_alerts.n += incident_has_ack(i); /* The remaining answers cover only other firings. */
     wait_for_step(f, TIME_NEVER);
 }
 
@@ -146,6 +147,7 @@ static void take_step(struct json_writer *w, struct forecast *f)
     record(f, decide_step(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), &f->next));
     i->step_mono_ms = i->step_received_mono_ms = node_now(f->g).mono_ms;
     i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
+    i->relapse.is_set = false;
     add_step(w, f);
     VEC_EACH (&i->marks, struct mark, m)
         assume_delivered(f, m);

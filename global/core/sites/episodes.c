@@ -225,8 +225,12 @@ static void begin_episode(const struct global *g, struct member *m, const struct
         f->began_mono_ms = f->previous.from_mono_ms;
         f->earlier_ended_mono_ms = known ? f->began_mono_ms : LONG_AGO_MS;
     }
-    if (continues && follows_doubt)
+    if (continues && follows_doubt) {
         f->previous.to_mono_ms = began_ms;
+        return;
+    }
+    f->steady = id;
+    f->steady_mono_ms = began_ms;
 }
 
 void episodes_apply(const struct global *g, struct member *m, const struct member_state *row,
@@ -343,6 +347,9 @@ void member_firing_write(struct json_writer *w, const struct global *g, const st
         JSON_PUT(w, KV("firing_epoch", f->first.epoch), KV("firing_episode", f->first.episode),
                  KV("firing_starts_at_ms", f->first_starts_wall_ms),
                  KV("firing_began_ms", f->began_mono_ms + offset_ms));
+    if (episode_id_cmp(f->steady, f->first) > 0)
+        JSON_PUT(w, KV("steady_epoch", f->steady.epoch), KV("steady_episode", f->steady.episode),
+                 KV("steady_since_ms", f->steady_mono_ms + offset_ms));
     if (f->earlier_ended_mono_ms != LONG_AGO_MS)
         JSON_PUT(w, KV("earlier_starts_at_ms", f->earlier_starts_wall_ms),
                  KV("earlier_ended_ms", f->earlier_ended_mono_ms + offset_ms));
@@ -354,7 +361,7 @@ void member_firing_write(struct json_writer *w, const struct global *g, const st
 void member_firing_restore(const struct global *g, struct member *m, const struct json_view *o)
 {
     struct member_firing *f = &m->firing;
-    int64_t began_ms = m->s.first_seen_wall_ms, earlier_ms = 0;
+    int64_t began_ms = m->s.first_seen_wall_ms, earlier_ms = 0, steady_ms = 0;
     int64_t resolved_ms = m->s.ends_wall_ms > 0 ? m->s.ends_wall_ms : m->changed_wall_ms;
     uint64_t gaps = UINT32_MAX; /* Linking the member limits it to the gaps of its incident. */
 
@@ -368,6 +375,11 @@ void member_firing_restore(const struct global *g, struct member *m, const struc
         INTO("earlier_starts_at_ms", &f->earlier_starts_wall_ms),
         INTO("earlier_ended_ms", &earlier_ms), INTO("resolved_ms", &resolved_ms),
         INTO("gaps", &gaps));
+    f->steady = f->first;
+    (void)!JSON_GET(o, NULL, INTO("steady_epoch", &f->steady.epoch),
+                    INTO("steady_episode", &f->steady.episode),
+                    INTO("steady_since_ms", &steady_ms));
+    f->steady_mono_ms = past_wall_to_mono(g, steady_ms != 0 ? steady_ms : began_ms);
     m->gaps = (unsigned)gaps;
     if (episode_id_cmp(f->first, f->last) > 0)
         f->last = f->first;

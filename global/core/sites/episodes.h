@@ -24,6 +24,9 @@ struct member_firing {
     struct episode_id first, last;
     int64_t first_starts_wall_ms;
     int64_t began_mono_ms;
+    /* The episode since which the firing has had only gaps in doubt, and when it began. */
+    struct episode_id steady;
+    int64_t steady_mono_ms;
     /* The last episode, whose end is valid once it has resolved, and the episode before it. A gap
      * that was in doubt counts as part of the previous episode. */
     struct time_span episode, previous;

@@ -28,6 +28,16 @@ static enum run_pause pause_at_unreachable_sites(const struct decide_input *in,
     return NOT_PAUSED;
 }
 
+static struct next_step follow_escalation(const struct decide_input *in,
+                                          const struct decide_request *r, struct next_step next)
+{
+    if (r->kind != REQUEST_ESCALATION || !r->is_open)
+        return next;
+    if (next.cause == CAUSE_POLICY || next.cause == CAUSE_ANSWER_ENDED)
+        next.at = decide_escalation(in, next.at, r->by);
+    return next;
+}
+
 struct decision decide(const struct decide_input *in)
 {
     const struct incident_facts *f = in->facts;
@@ -40,6 +50,10 @@ struct decision decide(const struct decide_input *in)
         is_spaced && in->lookups->severity(in->of, f->severity_paged) > f->severity_paged;
     run.step.was_reported_resolved = step_is_misinformed(in) && in->lookups->is_confirmed(in->of);
     d = rule_next(&run);
+    d.next = follow_escalation(in, &run.request, d.next);
+    /* R1: stale alerts get only the steps of the policy. */
+    if (in->sites.are_unreachable)
+        d.unnamed_page_ms = NOT_DUE;
     if (in->firings.inhibited_until_ms != 0)
         d.next.due_mono_ms = max_i64(d.next.due_mono_ms, in->firings.inhibited_until_ms);
     if (d.next.due_mono_ms != NOT_DUE && in->sites.are_unreachable &&
@@ -49,6 +63,7 @@ struct decision decide(const struct decide_input *in)
             d.pause != NOT_PAUSED ? NOT_DUE : max_i64(d.next.due_mono_ms, in->sites.silent_ms);
     }
     d.wake_ms = min_i64(d.next.due_mono_ms, min_i64(d.answers_expire_ms, d.answers_outlived_ms));
+    d.wake_ms = min_i64(d.wake_ms, d.unnamed_page_ms);
     return d;
 }
 
@@ -56,7 +71,7 @@ struct next_step decide_successor(const struct decide_input *in)
 {
     const struct run_state run = run_state_of(in, restarting_user(in->facts));
 
-    return rule_successor(&run);
+    return follow_escalation(in, &run.request, rule_successor(&run));
 }
 
 struct position decide_restart(const struct decide_input *in, const char *skip)
@@ -90,6 +105,7 @@ struct new_facts decide_facts(const struct decide_input *in, unsigned rules)
         [RULE_REMOVED_RECEIVER] = rule_removed_receiver,
         [RULE_SEVERITY] = rule_severity,
         [RULE_THRESHOLD] = rule_threshold,
+        [RULE_UNNAMED_FIRINGS] = rule_unnamed_firings,
     };
     struct new_facts ret = {.n = 0};
 

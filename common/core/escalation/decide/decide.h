@@ -18,6 +18,9 @@
 #define NEW_ALERTS_WAIT_MS (30 * MS_PER_S)
 #define NEW_ALERTS_INTERVAL_MS (5 * MS_PER_MIN)
 #define NEW_ALERTS_INTERVAL_MAX_MS (60 * MS_PER_MIN)
+/* M2: alerts that resolve or are silenced together are reported one by one, and the last of them
+ * must not page as an unnamed firing. */
+#define ONLY_UNNAMED_WAIT_MS (3 * MS_PER_S)
 
 /* R9: a step's delay starts with its first attempt, but at most this long after the step. */
 #define FIRST_TRY_MAX_MS (65 * MS_PER_S)
@@ -67,6 +70,8 @@ struct decision {
     /* When the answers time out or the snooze ends, and when they end because the incident is
      * firing again (R6). Each may be NOT_DUE. */
     int64_t answers_expire_ms, answers_outlived_ms;
+    /* When unnamed firings get a page ahead of the next step (M2), or NOT_DUE. */
+    int64_t unnamed_page_ms;
 };
 
 struct decision decide(const struct decide_input *in);
@@ -75,6 +80,10 @@ struct decision decide(const struct decide_input *in);
 struct next_step decide_successor(const struct decide_input *in);
 /* Returns the first step after the answers have ended. `skip` is the user who ended them, or "". */
 struct position decide_restart(const struct decide_input *in, const char *skip);
+/* Returns the step that is taken instead of `next` if the user escalates. That is `next` itself if
+ * no remaining step pages anyone else. */
+struct position decide_escalation(const struct decide_input *in, struct position next,
+                                  const char *user);
 /* Returns the interval that follows the given number of runs for new firings. */
 int64_t decide_spacing_ms(unsigned runs);
 
@@ -105,6 +114,7 @@ enum decide_rule {
     RULE_THRESHOLD,
     RULE_ANSWERS_OUTLIVED,
     RULE_ANSWERS_EXPIRED,
+    RULE_UNNAMED_FIRINGS,
     RULE_STEP, /* Only decide_step applies it. */
 };
 
@@ -114,9 +124,10 @@ enum decide_rule {
     (RULE_BIT(RULE_REQUEST_PAGES) | RULE_BIT(RULE_UNDELIVERED_PAGE) | RULE_BIT(RULE_SUCCESSORS) | \
      RULE_BIT(RULE_REPLACED_RECIPIENT) | RULE_BIT(RULE_REMOVED_RECEIVER) | \
      RULE_BIT(RULE_SEVERITY) | RULE_BIT(RULE_THRESHOLD))
-/* These rules become due at a wake-up, and all others apply after each change. */
+/* These rules become due at a wake-up, and so does RULE_UNNAMED_FIRINGS, which is claimed like a
+ * step. All others apply after each change. */
 #define RULES_AT_WAKE_UP (RULE_BIT(RULE_ANSWERS_OUTLIVED) | RULE_BIT(RULE_ANSWERS_EXPIRED))
-#define RULES_AFTER_CHANGE (~RULES_AT_WAKE_UP)
+#define RULES_AFTER_CHANGE (~(RULES_AT_WAKE_UP | RULE_BIT(RULE_UNNAMED_FIRINGS)))
 
 struct new_facts {
     enum decide_rule rule;

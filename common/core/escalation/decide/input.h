@@ -72,7 +72,7 @@ enum target_trait {
     TARGET_IS_FIRST_RULE,
 };
 
-enum user_trait { USER_EXISTS, USER_HAS_ACCESS, USER_HAS_LOW_URGENCY_RULE };
+enum user_trait { USER_EXISTS, USER_HAS_ACCESS, USER_HAS_LOW_URGENCY_RULE, USER_IS_ABSENT };
 
 enum sent_page_trait {
     SENT_PAGE_WANTS_RESOLVED,
@@ -100,6 +100,19 @@ struct decide_lookups {
 
 /* ---- the episodes ---- */
 
+/* M2: the run has paged, but none of its named firings is still firing and unsuppressed. */
+struct only_unnamed {
+    bool is_set;
+    int64_t since_ms;
+    int64_t oldest_ms; /* The start of the oldest unnamed firing that is firing now. */
+};
+
+/* M2: a firing has returned from a gap since the last step of a finished run. */
+struct relapse {
+    bool is_set;
+    int64_t since_ms;
+};
+
 struct decide_firings {
     bool is_resolved;
     bool is_suppressed;
@@ -110,6 +123,8 @@ struct decide_firings {
     int64_t gap_ended_ms;       /* The end of the last gap at its site. */
     int64_t reopened_ms;        /* When that end became known. */
     int64_t inhibited_until_ms; /* A source may still inhibit the next step until then, or 0. */
+    struct only_unnamed only_unnamed;
+    struct relapse relapse;
 };
 
 struct decide_sites {

@@ -72,6 +72,15 @@ int64_t decide_first_try_ms(const struct decide_input *in)
 
 /* ---- who has been reached ---- */
 
+static bool target_awaits_page(const struct incident_facts *f, struct str target)
+{
+    VEC_EACH (&f->marks, const struct mark, m) {
+        if (mark_is_pending(m) && str_eq_c(target, m->target))
+            return true;
+    }
+    return false;
+}
+
 static bool has_left(const struct decide_input *in, const char *target)
 {
     return target_is(in, target, TARGET_IS_PERSONAL) && !decide_policy_includes(in, target);
@@ -157,7 +166,7 @@ static bool woke_no_one(const struct decide_input *in)
 }
 
 /* Returns whether the position before the policy exists only for added responders, or its user has
- * gone off call before the page was sent. */
+ * gone off call. */
 static bool is_abandoned(const struct decide_input *in)
 {
     const struct incident_facts *f = in->facts;
@@ -168,10 +177,37 @@ static bool is_abandoned(const struct decide_input *in)
     if (f->at.lap > 0 && f->acks.n > 0 && !answers_exist(&f->shared))
         return true;
     VEC_EACH (&f->marks, const struct mark, m) {
-        if (!mark_is_requested(m))
+        if (!mark_is_requested(m) && user_may_go_first(in, target_user(m->target)))
             return false;
     }
     return f->acks.n > 0 ? !is_answered(in) : !in->has_assignee;
+}
+
+/* A user who has escalated knows of the incident, even if that has canceled their pages. */
+static bool step_reached_no_one(const struct decide_input *in, int step)
+{
+    const struct incident_facts *f = in->facts;
+    struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+    bool was_taken = false;
+
+    add_step(in, f->at.phase, step, &all);
+    VEC_EACH (&all, const struct contact, c) {
+        if (deliveries_target_reached(f, c->target) || target_awaits_page(f, c->target) ||
+            has_escalated(f, c->user))
+            return false;
+        was_taken |= notified_find(&f->notified, c->target) != NULL;
+    }
+    return was_taken;
+}
+
+static uint64_t unreached_steps(const struct decide_input *in)
+{
+    const struct decide_policy *p = &in->policies[in->facts->at.phase];
+    uint64_t steps = 0;
+
+    for (int step = 0; p->stops && step < p->steps_n; step++)
+        steps |= (uint64_t)step_reached_no_one(in, step) << step;
+    return steps;
 }
 
 struct decide_outcome outcome_of(const struct decide_input *in)
@@ -192,6 +228,9 @@ struct decide_outcome outcome_of(const struct decide_input *in)
     if (in->policies[f->at.phase].stops)
         ret.round_reached = f->empty_steps > 0 || ret.failed ? round_is_still_reached(in)
                                                              : deliveries_round_reached(f);
+    /* M4: failed retries do not undo the pages that arrived before them. */
+    ret.round_reached |= f->at.is_retry && deliveries_run_reached(f);
+    ret.unreached_steps = unreached_steps(in);
     ret.run_reached = in->urgency.is_low && deliveries_run_reached(f);
     return ret;
 }

@@ -36,6 +36,8 @@ static struct reason reason_for(const struct decide_input *in, const struct next
         return reason_of(kinds[next->cause]);
     if (next->cause == CAUSE_UNCOVERED_FIRING)
         return reason_with_number(REASON_NEW_ALERTS, f->new_alerts.rounds + 1);
+    if (next->at.is_escalated)
+        return reason_of(REASON_STEP);
     /* The step after the acknowledger's page has the same reason. */
     if (f->at.to_acker && f->new_alerts.rounds > 0 &&
         (!f->at.to_assignee || answers_exist(&f->shared)))
@@ -155,6 +157,8 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
         step.carried = carried_pages(in, &all, &ret);
     finish_step(in, next->cause, &ret);
     add_fact(&ret, FACT_STEP)->step = step;
+    if (step.at.is_escalated)
+        skip_recipients(in, &step.at, &ret);
     add_extent(&ret, in->lookups->severity(in->of, f->severity_paged), in->sites.affected);
     VEC_EACH (&all, const struct contact, c) {
         struct page_fact *page = add_contact(&ret, c, &reason);
@@ -166,6 +170,37 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
         }
     }
     return ret;
+}
+
+/* ---- firings that no page has named ---- */
+
+/* Returns whether a pending page uses the same contact method at least as soon. */
+static bool is_under_way(const struct decide_input *in, const struct contact *c)
+{
+    VEC_EACH (&in->facts->marks, const struct mark, m) {
+        if (mark_is_pending(m) && str_eq_c(c->target, m->target) &&
+            m->due_mono_ms <= in->now_ms + c->after_ms)
+            return true;
+    }
+    return false;
+}
+
+/* M2: the run keeps its place. The number in the reason gives these pages their own keys. */
+void rule_unnamed_firings(const struct decide_input *in, struct new_facts *ret)
+{
+    const struct reason reason = reason_with_number(REASON_STEP, in->facts->new_alerts.rounds + 1);
+    struct contacts all CLEARED_CONTACTS = no_contacts(in);
+
+    if (decide(in).unnamed_page_ms > in->now_ms)
+        return;
+    add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &all);
+    if (all.n == 0)
+        add_first_paging_step(in, &all);
+    (void)add_fact(ret, FACT_SPACED_PAGE);
+    VEC_EACH (&all, const struct contact, c) {
+        if (!is_under_way(in, c))
+            add_contact(ret, c, &reason)->is_delayed = true;
+    }
 }
 
 /* ---- incidents that grow ---- */

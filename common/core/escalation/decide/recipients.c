@@ -27,6 +27,15 @@ bool contacts_have(const struct contacts *l, const char *target)
     return false;
 }
 
+bool contacts_have_user(const struct contacts *l, struct str user)
+{
+    VEC_EACH (l, const struct contact, c) {
+        if (user.n > 0 && str_eq(c->user, user))
+            return true;
+    }
+    return false;
+}
+
 bool contact_has_mark(const struct decide_input *in, const struct contact *c,
                       const struct reason *reason)
 {
@@ -42,7 +51,7 @@ void add_recipients(const struct decide_input *in, struct addressee who, struct 
     in->lookups->add_contacts(in->of, who, ret);
 }
 
-static void add_step(const struct decide_input *in, unsigned phase, int step, struct contacts *ret)
+void add_step(const struct decide_input *in, unsigned phase, int step, struct contacts *ret)
 {
     add_recipients(in, (struct addressee){.kind = TO_STEP, .phase = phase, .step = step}, ret);
 }
@@ -51,6 +60,20 @@ void add_steps(const struct decide_input *in, unsigned phase, int steps_n, struc
 {
     for (int step = 0; step < steps_n && step < in->policies[phase].steps_n; step++)
         add_step(in, phase, step, ret);
+}
+
+void add_first_paging_step(const struct decide_input *in, struct contacts *ret)
+{
+    size_t n = ret->n;
+
+    for (int step = 0; ret->n == n && step < in->policies[0].steps_n; step++)
+        add_step(in, 0, step, ret);
+}
+
+void add_steps_up_to(const struct decide_input *in, const struct position *at, struct contacts *ret)
+{
+    for (unsigned phase = 0; phase <= at->phase; phase++)
+        add_steps(in, phase, phase < at->phase ? POLICY_STEPS_MAX : step_index(in, at) + 1, ret);
 }
 
 void add_policies(const struct decide_input *in, struct contacts *ret)
@@ -69,6 +92,17 @@ struct str last_acker(const struct decide_input *in)
     const struct ack *a = ack_list_last(&in->facts->acks);
 
     return a != NULL && user_is(in, str_from(a->user), USER_EXISTS) ? str_from(a->user) : STR_EMPTY;
+}
+
+bool user_may_go_first(const struct decide_input *in, struct str user)
+{
+    struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+
+    if (user.n == 0)
+        return false;
+    add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &all);
+    add_first_paging_step(in, &all);
+    return contacts_have_user(&all, user) && !user_is(in, user, USER_IS_ABSENT);
 }
 
 void add_position(const struct decide_input *in, const struct position *at, struct contacts *ret)
@@ -192,6 +226,7 @@ struct decide_holder holder_of(const struct decide_input *in, const char *skip)
 
     return (struct decide_holder){
         .has_leading_wait = in->policies[0].steps_n > 1 && in->policies[0].waits,
+        .wait_ms = in->policies[0].waits ? in->policies[0].delays_ms[0] : 0,
         .restart_step = first_step_without(in, str_from(skip)),
         .inherits_run = follows_team_change(f, &f->at),
         .has_assignee = in->has_assignee,
@@ -199,6 +234,5 @@ struct decide_holder holder_of(const struct decide_input *in, const char *skip)
             follows_team_change(f, &f->at) && facts_have_paged(f, str_from(f->owner.user)),
         .assignee_is_acker = acker.n > 0 && str_eq_c(acker, f->owner.user),
         .has_acker = acker.n > 0,
-        .acker_is_on_call =
-            f->new_alerts.n > 0 && is_answered(in) && in->lookups->acker_is_on_call(in->of)};
+        .acker_is_on_call = f->new_alerts.n > 0 && is_answered(in) && user_may_go_first(in, acker)};
 }

@@ -230,6 +230,9 @@ static bool cancels(const struct decide_input *in, const struct incident_action 
 {
     if (action_is(d, ACTION_ESCALATED))
         return str_eq_c(target_user(m->target), d->by);
+    /* M2: this page for unnamed firings belongs to the assignee's own run. */
+    if (m->reason.kind == REASON_STEP && m->reason.number > 0 && d->at.lap < in->facts->at.lap)
+        return false;
     return !is_being_sent(in, m) &&
            (reason_is(&m->reason, REASON_STEP) || !str_eq_c(target_user(m->target), d->name));
 }

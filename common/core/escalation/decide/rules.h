@@ -22,17 +22,27 @@ struct page_fact *change_page(struct new_facts *l, enum fact_kind kind, const st
 struct contacts no_contacts(const struct decide_input *in);
 void add_recipients(const struct decide_input *in, struct addressee who, struct contacts *ret);
 void add_position(const struct decide_input *in, const struct position *at, struct contacts *ret);
+void add_step(const struct decide_input *in, unsigned phase, int step, struct contacts *ret);
+/* Adds the first step of the team's policy that has recipients. */
+void add_first_paging_step(const struct decide_input *in, struct contacts *ret);
 /* Adds the first `steps_n` steps of the phase's policy, or all of them if it has fewer. */
 void add_steps(const struct decide_input *in, unsigned phase, int steps_n, struct contacts *ret);
+/* Adds the step `at`, and all steps that lead to it. */
+void add_steps_up_to(const struct decide_input *in, const struct position *at,
+                     struct contacts *ret);
 /* Adds all steps of the policies that the run has entered. */
 void add_policies(const struct decide_input *in, struct contacts *ret);
 bool contacts_have(const struct contacts *l, const char *target);
+bool contacts_have_user(const struct contacts *l, struct str user);
 bool contact_has_mark(const struct decide_input *in, const struct contact *c,
                       const struct reason *reason);
 /* Returns the position's index in the current policy, which may have fewer steps. */
 int step_index(const struct decide_input *in, const struct position *at);
 /* Returns the last acknowledger if that is a configured user, and otherwise "". */
 struct str last_acker(const struct decide_input *in);
+/* M4: returns whether the user is the assignee or a recipient of the first paging step, and is not
+ * absent. Only such an acknowledger is paged before the policy. */
+bool user_may_go_first(const struct decide_input *in, struct str user);
 /* Returns whether the run has paged the user, or has left them out on purpose. */
 bool run_knows_user(const struct decide_input *in, struct str user);
 /* Returns whether `at` is the first step after the configuration has moved a running escalation. */
@@ -62,6 +72,13 @@ struct decide_request request_of(const struct decide_input *in);
 /* Returns the user who has asked for the next run, or "". */
 const char *restarting_user(const struct incident_facts *f);
 
+/* escalations.c */
+/* Records the users whom an escalation to `at` leaves out. */
+void skip_recipients(const struct decide_input *in, const struct position *at,
+                     struct new_facts *ret);
+/* Returns whether the user has escalated the current run. */
+bool has_escalated(const struct incident_facts *f, struct str user);
+
 /* failures.c */
 fact_rule rule_reminders;
 fact_rule rule_rejected_page;
@@ -76,6 +93,7 @@ fact_rule rule_removed_receiver;
 /* pages.c */
 fact_rule rule_severity;
 fact_rule rule_threshold;
+fact_rule rule_unnamed_firings;
 
 /* followups.c */
 bool believes_resolved(const struct decide_input *in, const struct sent_page *p);

@@ -6,14 +6,15 @@
 
 struct decide_holder {
     bool has_leading_wait; /* The team's policy has a `wait` step, and a step after it. */
+    int64_t wait_ms;       /* The delay of that `wait` step. */
     /* The first step that does not page only the user who asked for the new run. */
     int restart_step;
     bool inherits_run; /* A reload has moved a run that has already paged to this team. */
     bool has_assignee;
     bool assignee_was_paged; /* That happened before a reload moved the incident to this team. */
     bool assignee_is_acker;
-    bool has_acker; /* The last acknowledger is a configured user. */
-    bool acker_is_on_call;
+    bool has_acker;        /* The last acknowledger is a configured user. */
+    bool acker_is_on_call; /* See user_may_go_first. */
 };
 
 /* The delivery status of the current step. */
@@ -27,6 +28,7 @@ struct decide_outcome {
     bool was_reported_resolved; /* A recipient's last message is the resolved notification. */
     bool has_pages_left;
     bool round_reached, run_reached; /* A page of this round, or of this run, has arrived. */
+    uint64_t unreached_steps; /* Bit n is set if step n of a `stop` policy has reached no one. */
 };
 
 /* The request that a user has made during the current step. */
@@ -69,6 +71,7 @@ int64_t rule_answers_expire(const struct run_state *in);
 int64_t rule_answers_outlived(const struct run_state *in);
 
 /* steps.c */
+void rule_begin_phase(const struct shared_incident *facts, struct position *at, unsigned phase);
 struct next_step rule_successor(const struct run_state *in);
 struct position rule_restart(const struct run_state *in, const char *skip);
 struct next_step rule_new_run(const struct run_state *in, enum step_cause cause);

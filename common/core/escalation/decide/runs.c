@@ -10,18 +10,25 @@ int64_t decide_spacing_ms(unsigned runs)
     return min_i64(ms, NEW_ALERTS_INTERVAL_MAX_MS);
 }
 
-/* M2: after an answer or a finished run, the runs for new firings are spaced, unless the severity
- * rose. */
+/* M2: a new firing gets time to resolve, and the pages for new firings are spaced, unless the
+ * severity rose. */
+static int64_t new_firing_due_ms(const struct run_state *in, int64_t since_ms)
+{
+    const struct incident_new_alerts *last = &in->facts->new_alerts;
+    int64_t due_ms =
+        since_ms + (in->holder.has_leading_wait ? in->holder.wait_ms : NEW_ALERTS_WAIT_MS);
+
+    if (last->rounds <= last->earlier_rounds || in->severity_rose)
+        return due_ms;
+    return max_i64(due_ms, last->mono_ms + decide_spacing_ms(last->rounds - last->earlier_rounds));
+}
+
 static struct next_step spaced_run(const struct run_state *in, enum step_cause cause,
                                    int64_t since_ms)
 {
-    const struct incident_new_alerts *last = &in->facts->new_alerts;
     struct next_step next = rule_new_run(in, cause);
 
-    next.due_mono_ms = since_ms + (in->policy.skips_spacing ? 0 : NEW_ALERTS_WAIT_MS);
-    if (last->rounds > 0 && !in->severity_rose && !in->policy.skips_spacing)
-        next.due_mono_ms =
-            max_i64(next.due_mono_ms, last->mono_ms + decide_spacing_ms(last->rounds));
+    next.due_mono_ms = in->policy.skips_spacing ? since_ms : new_firing_due_ms(in, since_ms);
     return next;
 }
 
@@ -94,6 +101,9 @@ static struct next_step continue_run(const struct run_state *in)
         return due_at(in, rule_new_run(in, CAUSE_ASSIGNEE_REMOVED), in->configured_ms);
     if (in->request.is_open || next.cause == CAUSE_ASSIGNED || next.delay_ms == 0)
         return next;
+    /* R8: the page to a user who has gone off call is not repeated. */
+    if (in->step.is_abandoned)
+        return next;
     if (in->firings.resumed_ms != 0)
         return due_at(in, after_interruption(in), in->firings.resumed_ms);
     /* M8: the resolved notification was wrong, so its recipient must be paged again. */
@@ -107,14 +117,29 @@ static bool has_run(const struct shared_incident *facts)
     return facts->at.step >= 0 && !restart_is_pending(facts) && !answers_stop_run(facts);
 }
 
+/* M2: a firing cannot join a run that has no page left to send. A firing that has returned from a
+ * gap counts as new once it has lasted for reopen_window. */
+static struct next_step after_finished_run(const struct run_state *in, struct next_step next)
+{
+    const struct relapse *relapse = &in->firings.relapse;
+    struct next_step run;
+
+    if (in->firings.unnamed_since_ms != 0)
+        next = spaced_run(in, CAUSE_UNNAMED_FIRING, in->firings.unnamed_since_ms);
+    if (!relapse->is_set)
+        return next;
+    run = spaced_run(in, CAUSE_UNNAMED_FIRING, relapse->since_ms);
+    run.due_mono_ms = max_i64(run.due_mono_ms, relapse->since_ms + in->reopen_window_ms);
+    return run.due_mono_ms < next.due_mono_ms ? run : next;
+}
+
 static struct next_step without_answer(const struct run_state *in)
 {
     struct next_step next = has_run(in->facts) ? continue_run(in) : rule_successor(in);
 
     next.due_mono_ms = next.exists ? in->step.began_ms + next.delay_ms : NOT_DUE;
-    /* M2: a firing cannot join a run that has no page left to send. */
-    if (!next.exists && in->firings.unnamed_since_ms != 0 && !in->step.has_pages_left)
-        next = spaced_run(in, CAUSE_UNNAMED_FIRING, in->firings.unnamed_since_ms);
+    if (!next.exists && !in->step.has_pages_left)
+        next = after_finished_run(in, next);
     if (in->request.is_awaited)
         rule_skip_wait(in, &next.at);
     return next;
@@ -156,12 +181,30 @@ static struct next_step within_support_hours(const struct run_state *in, struct 
     return next;
 }
 
+/* M2: if all earlier pages are about alerts that are gone, the remaining firings do not wait for
+ * the next step. */
+static int64_t unnamed_page_ms(const struct run_state *in, const struct next_step *next)
+{
+    const struct only_unnamed *unnamed = &in->firings.only_unnamed;
+    int64_t due_ms;
+
+    if (!unnamed->is_set || !has_run(in->facts))
+        return NOT_DUE;
+    due_ms = max_i64(new_firing_due_ms(in, unnamed->oldest_ms),
+                     unnamed->since_ms + ONLY_UNNAMED_WAIT_MS);
+    due_ms = max_i64(due_ms, in->firings.inhibited_until_ms);
+    if (in->urgency.defer != NULL)
+        due_ms = in->urgency.defer(in->urgency.calendar, due_ms);
+    return max_i64(due_ms, in->now_ms) < next->due_mono_ms ? due_ms : NOT_DUE;
+}
+
 struct decision rule_next(const struct run_state *in)
 {
     struct decision d = {.next =
                              answers_stop_run(in->facts) ? after_answer(in) : without_answer(in),
                          .answers_expire_ms = rule_answers_expire(in),
-                         .answers_outlived_ms = rule_answers_outlived(in)};
+                         .answers_outlived_ms = rule_answers_outlived(in),
+                         .unnamed_page_ms = NOT_DUE};
 
     /* M4: a run takes no step during a gap or a suppression. */
     if (in->firings.is_resolved || in->firings.is_suppressed) {
@@ -169,5 +212,6 @@ struct decision rule_next(const struct run_state *in)
         return d;
     }
     d.next = after_urgency(in, within_support_hours(in, d.next));
+    d.unnamed_page_ms = unnamed_page_ms(in, &d.next);
     return d;
 }

@@ -81,12 +81,11 @@ static void record_shift(const struct incident_facts *f, const struct current_sh
 static void page_successors(const struct decide_input *in, const struct incident_action *request,
                             struct new_facts *ret)
 {
-    const struct position *at = &in->facts->at;
     struct contacts all CLEARED_CONTACTS =
         request != NULL ? decide_request_recipients(in, request) : no_contacts(in);
 
-    for (unsigned phase = 0; request == NULL && phase <= at->phase; phase++)
-        add_steps(in, phase, phase < at->phase ? POLICY_STEPS_MAX : step_index(in, at) + 1, &all);
+    if (request == NULL)
+        add_steps_up_to(in, &in->facts->at, &all);
     VEC_EACH (&all, const struct contact, c)
         page_successor(in, c, request, ret);
     VEC_EACH (&all.shifts, const struct current_shift, now)
@@ -126,11 +125,7 @@ static bool is_no_longer_named(const struct decide_input *in, const struct mark 
         if (str_eq(c->user, user) || str_eq_c(c->target, m->target))
             return false;
     }
-    /* The acknowledger is paged for new alerts without being in the policy. */
-    return !(
-        request == NULL &&
-        (in->facts->at.to_acker || (m->reason.kind == REASON_NEW_ALERTS && mark_is_delayed(m))) &&
-        str_eq(user, last_acker(in)) && in->lookups->acker_is_on_call(in->of));
+    return true;
 }
 
 /* A user who was not in a schedule keeps their pages until they have a successor. */

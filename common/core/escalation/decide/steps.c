@@ -5,10 +5,11 @@
 
 /* Round numbers keep increasing, so that each page has its own key. In the first run of the first
  * holder, the root team's rounds start at 0, for compatibility with older releases. */
-static void begin_phase(const struct shared_incident *facts, struct position *at, unsigned phase)
+void rule_begin_phase(const struct shared_incident *facts, struct position *at, unsigned phase)
 {
     at->round = at->first_round = at->lap > 0 || facts->owner.n > 0 ? facts->rounds + 1 : 0;
     at->phase = phase;
+    at->is_retry = false;
     at->step = 0;
 }
 
@@ -24,11 +25,11 @@ void rule_skip_wait(const struct run_state *in, struct position *at)
     at->skips_wait = at->to_acker;
 }
 
-/* M4: only the runs that new firings begin give those firings time to resolve. */
+/* M4: only the runs that new firings begin give those firings time to resolve. A spaced run has
+ * waited before it begins. */
 static bool keeps_wait(enum step_cause cause)
 {
-    return cause == CAUSE_UNCOVERED_FIRING || cause == CAUSE_UNNAMED_FIRING ||
-           cause == CAUSE_FIRED_AGAIN || cause == CAUSE_FIRING_IN_PAUSE;
+    return cause == CAUSE_FIRED_AGAIN || cause == CAUSE_FIRING_IN_PAUSE;
 }
 
 /* M4: a run begins at the first step. It may page one person first, who is the acknowledger for
@@ -37,7 +38,7 @@ struct next_step rule_new_run(const struct run_state *in, enum step_cause cause)
 {
     struct next_step next = {.exists = true, .cause = cause, .at.lap = in->facts->at.lap + 1};
 
-    begin_phase(in->facts, &next.at, 0);
+    rule_begin_phase(in->facts, &next.at, 0);
     if (cause == CAUSE_UNCOVERED_FIRING && in->holder.acker_is_on_call)
         next.at.to_acker = true;
     else
@@ -82,6 +83,7 @@ static struct position current_position(const struct run_state *in)
 
     at.step = position_step(&at, in->policy.waits);
     at.first_paging_step = 0;
+    at.is_escalated = false;
     return at;
 }
 
@@ -130,6 +132,24 @@ static int64_t delay_of_step(const struct run_state *in)
     return in->step.failed ? min_i64(delay_ms, FAILED_STEP_DELAY_MS) : delay_ms;
 }
 
+/* M4: before a policy stops, it takes the steps that reached no one once more. Moves `at` to the
+ * next of these steps, and returns whether there is one. */
+static bool retry_step(const struct run_state *in, struct position *at)
+{
+    const struct position from = current_position(in);
+
+    for (int step = from.is_retry ? from.step + 1 : 0; step < in->policy.steps_n; step++) {
+        if ((in->step.unreached_steps >> step & 1) == 0)
+            continue;
+        if (!from.is_retry)
+            renumber(at);
+        at->step = step;
+        at->is_retry = true;
+        return true;
+    }
+    return false;
+}
+
 /* Moves `at` through the steps, the repeats and the fallback to the root team. A low-urgency run
  * that has reached someone stays in its team. */
 static enum run_end advance(const struct run_state *in, bool woke_no_one, struct position *at)
@@ -138,11 +158,12 @@ static enum run_end advance(const struct run_state *in, bool woke_no_one, struct
     bool stays_in_team = in->urgency.is_low && in->step.run_reached;
     bool repeats =
         at->round - at->first_round < p->repeat && !(woke_no_one && p->steps_n == 1 && !p->is_root);
-    int step = at->step + 1;
+    int step = at->is_retry ? p->steps_n : at->step + 1;
 
     while (stays_in_team && step < p->steps_n && (p->parent_steps >> step & 1) != 0)
         step++;
     at->step = 0;
+    at->is_retry = false;
     if (at->to_acker)
         begin_policy(in, at);
     else if (step < p->steps_n)
@@ -154,7 +175,7 @@ static enum run_end advance(const struct run_state *in, bool woke_no_one, struct
     else if (repeats || p->is_root)
         at->round++;
     else
-        begin_phase(in->facts, at, 1);
+        rule_begin_phase(in->facts, at, 1);
     return RUN_CONTINUES;
 }
 
@@ -193,6 +214,8 @@ struct next_step rule_successor(const struct run_state *in)
         return next;
     }
     next.end = advance(in, woke_no_one, &next.at);
+    if (next.end != RUN_CONTINUES && retry_step(in, &next.at))
+        next.end = RUN_CONTINUES;
     next.exists = next.end == RUN_CONTINUES;
     if (next.exists && position_cmp(&next.at, &facts->at) <= 0)
         renumber(&next.at);

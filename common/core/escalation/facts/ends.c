@@ -9,8 +9,10 @@ void facts_add_gap(struct incident_facts *f, const struct gap_fact *gap)
     int64_t flap_ms = gap->notified ? gap->starts_wall_ms : 0;
 
     f->ends.gaps += !gap->is_known;
-    if (gap->notified)
+    if (gap->notified) {
         f->ends.notified = f->ends.gaps;
+        f->new_alerts.earlier_rounds = f->new_alerts.rounds; /* M2: the spacing starts again. */
+    }
     f->ends.at_wall_ms = gap->ended_wall_ms;
     if (gap->stream.n > 0)
         stream_cursors_add(

@@ -9,6 +9,7 @@ enum fact_kind {
     FACT_PAGE_ADVANCED, /* A delayed page is due now. */
     FACT_PAGE_CANCELED,
     FACT_PAGE_FAILED,
+    FACT_PAGE_SKIPPED, /* The run leaves the target out on purpose. */
     FACT_FAILURE_HANDLED,
     /* These kinds use `index`, in the list that their name refers to. */
     FACT_DELIVERY_HANDLED,
@@ -24,6 +25,8 @@ enum fact_kind {
     FACT_EXTENT,
     FACT_RESTART, /* The answers have ended, so a new run is due. */
     FACT_RESET,   /* The incident is before the first step of its team's policy again. */
+    /* This kind has no data. */
+    FACT_SPACED_PAGE, /* New firings get a page within the run, which counts for the spacing. */
 };
 
 struct page_fact {

@@ -6,6 +6,32 @@
 
 #include <stdio.h>
 
+#define SPACING_RESET_MS MS_PER_H
+
+/* ---- the spacing of pages for new firings ---- */
+
+static void extend_spacing(struct incident_facts *f, struct now now)
+{
+    if (f->new_alerts.rounds == f->new_alerts.earlier_rounds)
+        f->new_alerts.firing_wall_ms = 0;
+    f->new_alerts.rounds++;
+    f->new_alerts.wall_ms = now.wall_ms;
+    f->new_alerts.mono_ms = now.mono_ms;
+}
+
+/* If the time of the previous firing is not recorded, the time of its page counts. */
+void facts_note_new_firing(struct incident_facts *f, int64_t wall_ms)
+{
+    struct incident_new_alerts *last = &f->new_alerts;
+    int64_t previous_ms = last->firing_wall_ms != 0 ? last->firing_wall_ms : last->wall_ms;
+
+    if (previous_ms <= wall_ms - SPACING_RESET_MS)
+        last->earlier_rounds = last->rounds;
+    /* Without any spacing, new alerts need not cause a write of the incident's row. */
+    last->firing_wall_ms =
+        last->rounds > last->earlier_rounds ? max_i64(last->firing_wall_ms, wall_ms) : 0;
+}
+
 /* ---- holders and steps ---- */
 
 /* Every release orders concurrent changes by this ID. It begins with a hash of the holder, so that
@@ -97,11 +123,8 @@ static void add_step(struct incident_facts *f, const struct step_fact *step, str
     f->empty_steps = step->empty_steps;
     f->low_urgency_step = step->is_low_urgency;
     f->last_silent_round = step->is_last_silent_round;
-    if (step->is_spaced) {
-        f->new_alerts.rounds++;
-        f->new_alerts.wall_ms = now.wall_ms;
-        f->new_alerts.mono_ms = now.mono_ms;
-    }
+    if (step->is_spaced)
+        extend_spacing(f, now);
 }
 
 static void reset_position(struct incident_facts *f, bool begins_run)
@@ -173,6 +196,11 @@ bool facts_add(struct incident_facts *f, const struct new_fact *fact, struct now
     case FACT_PAGE_FAILED:
     case FACT_FAILURE_HANDLED:
         return change_page(f, fact, now);
+    case FACT_PAGE_SKIPPED:
+        return notified_add(&f->notified, fact->page.target, false);
+    case FACT_SPACED_PAGE:
+        extend_spacing(f, now);
+        break;
     case FACT_DELIVERY_HANDLED:
         f->deliveries.v[fact->index].handled = true;
         break;

@@ -34,6 +34,8 @@ void facts_begin_before_policy(struct incident_facts *f, int64_t wall_ms, unsign
 /* Records that a step or a forced resolve was about these rows. */
 void facts_add_known_rows(struct incident_facts *f, const struct stream_cursors *rows);
 void facts_raise_rounds(struct incident_facts *f, uint64_t rounds);
+/* M2: the spacing starts again if there was no new firing in the hour before this one. */
+void facts_note_new_firing(struct incident_facts *f, int64_t wall_ms);
 
 /* ---- answers ---- */
 

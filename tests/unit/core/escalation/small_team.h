@@ -66,7 +66,7 @@ static inline bool team_target_is(const void *of, const char *target, enum targe
 
 static inline bool team_user_is(const void *of, struct str user, enum user_trait trait)
 {
-    return trait != USER_HAS_LOW_URGENCY_RULE &&
+    return (trait == USER_EXISTS || trait == USER_HAS_ACCESS) &&
            !str_eq(user, str_from(((const struct small_team *)of)->removed));
 }
 

@@ -16,6 +16,7 @@ static struct run_state input(const struct shared_incident *facts, struct run_st
     in.policy.steps_n = 3;
     in.policy.delays_ms = delays_ms;
     in.policy.waits = in.holder.has_leading_wait = true;
+    in.holder.wait_ms = WAIT_MS;
     if (in.urgency.hours_begin_ms == 0)
         in.urgency.hours_begin_ms = in.urgency.finished_hours_begin_ms = NOT_DUE;
     in.reopen_window_ms = DELAY_MS;
@@ -81,7 +82,7 @@ static const struct situation {
     {"a firing after a finished run",
      {.at.step = BACKUP},
      {.step.round_reached = true, .firings.unnamed_since_ms = LATER, .policy.stops = true},
-     {CAUSE_UNNAMED_FIRING, 1, WAIT, LATER + NEW_ALERTS_WAIT_MS}},
+     {CAUSE_UNNAMED_FIRING, 1, PRIMARY, LATER + WAIT_MS}},
     {"an answer",
      {.acks = {&plain_ack, 1}, .at.step = PRIMARY},
      {0},
@@ -93,7 +94,7 @@ static const struct situation {
     {"a more severe firing",
      {.acks = {&plain_ack, 1}, .new_alerts = {1, LATER, 2, .mono_ms = BEGAN}},
      {.severity_rose = true},
-     {CAUSE_UNCOVERED_FIRING, 1, WAIT, LATER + NEW_ALERTS_WAIT_MS}},
+     {CAUSE_UNCOVERED_FIRING, 1, PRIMARY, LATER + WAIT_MS}},
     {"the end of an answer",
      {.restart = {.lap = 1, .mono_ms = LATER}},
      {0},

@@ -12,7 +12,7 @@ static void setup(struct world *w, const char *config)
     grant(w, ams_e1, UUID_B);
     SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
-    assert_int_equal(w->sent.n, 1);
+    assert_int_equal(w->sent.n, strstr(config, "{user: alice}") != NULL ? 2 : 1);
     (void)incident_request(w, newest(w), "ack", "");
     assert_string_equal(incident_state(newest(w)), "acknowledged");
 }
@@ -289,7 +289,13 @@ static void a_rule_can_make_acks_cover_the_whole_incident(void **state)
     "users: [{name: alice, notify: [{receiver: push}]}, {name: bob, notify: [{receiver: " \
     "lead}]}]\n"
 #define ALICE_ONCE "users: [{name: alice, notify: [{receiver: lead}]}]\n"
-#define ONE_ALICE RECEIVERS ALICE TEAMS POLICIES RULES
+/* M4: only a recipient of the first step is paged first. */
+#define ALICE_IN_POLICY \
+    "teams: [{name: root, escalation_policy: p}]\n" \
+    "escalation_policies:\n" \
+    "- {name: p, steps: [{notify: [{receiver: pager}, {user: alice}], delay: 2m},\n" \
+    "   {notify: [{receiver: lead}], delay: 3m}]}\n"
+#define ONE_ALICE RECEIVERS ALICE ALICE_IN_POLICY
 #define TWO_ALICE \
     ONE_ALICE \
     "cluster: {secret_file: key}\n" \
@@ -305,7 +311,7 @@ static void escalating_pages_the_announced_recipients(void **state UNUSED)
     (void)incident_request(&w, newest(&w), "escalate", "{}");
     run(&w, MS_PER_S);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
-    assert_int_equal(pages_to(&w, "http://push/"), 0);
+    assert_int_equal(pages_to(&w, "http://push/"), 1);
     world_clear(&w);
 }
 
@@ -318,22 +324,23 @@ static void the_acknowledging_user_is_paged_first(void **state)
     SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"next\":[\"alice\"]");
     run(&w, 29999);
-    assert_int_equal(w.sent.n, 1);
+    assert_int_equal(w.sent.n, 2);
     run(&w, 1);
-    assert_int_equal(pages_to(&w, "http://push/"), 1);
+    assert_int_equal(pages_to(&w, "http://push/"), 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
-    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"next\":[\"pager\"]");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "\"next\":[\"pager\",\"alice\"]");
     run(&w, MS_PER_MIN); /* Alice's notification rules apply. */
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     run(&w, 10 * MS_PER_MIN);
-    assert_int_equal(w.sent.n, 3);
+    assert_int_equal(w.sent.n, 4);
     world_clear(&w);
 }
 
 /* If the user acknowledged while on call and their shift has ended, their successor is paged
- * instead. A user who acknowledged without being on call is still paged first. */
+ * instead. A user who acknowledged without being on call is not paged either (M4). */
 static void the_next_on_call_user_is_paged_after_a_shift_change(void **state)
 {
     static const char config[] = RECEIVERS ALICE_AND_BOB
@@ -353,10 +360,10 @@ static void the_next_on_call_user_is_paged_after_a_shift_change(void **state)
         SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         run(&w, 30000);
         assert_int_equal(w.sent.n, 2);
-        assert_int_equal(pages_to(&w, "http://push/"), 1);
-        assert_int_equal(pages_to(&w, "http://lead/"), 1);
+        assert_int_equal(pages_to(&w, "http://push/"), 1 - volunteer);
+        assert_int_equal(pages_to(&w, "http://lead/"), 1 + volunteer);
         assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
-        assert_non_null(strstr(last_page(&w)->body, volunteer ? "alice" : "bob"));
+        assert_non_null(strstr(last_page(&w)->body, "bob"));
         world_clear(&w);
     }
 }
@@ -382,8 +389,8 @@ static void the_policy_starts_if_the_acker_does_not_respond(void **state)
         assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
         run(&w, 2 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://lead/"), 1);
-        assert_int_equal(pages_to(&w, "http://push/"), 1);
-        assert_int_equal(pages_to(&w, "http://call/"), 1);
+        assert_int_equal(pages_to(&w, "http://push/"), 3);
+        assert_int_equal(pages_to(&w, "http://call/"), 2);
         world_clear(&w);
     }
 }
@@ -393,10 +400,10 @@ static void the_policy_starts_sooner_if_the_acker_is_unreachable(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, RECEIVERS ALICE_ONCE TEAMS POLICIES RULES);
+    setup(&w, RECEIVERS ALICE_ONCE ALICE_IN_POLICY);
     SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     advance_with_duty(&w, fra_e1, UUID_A, 30000);
-    assert_int_equal(pages_to(&w, "http://lead/"), 1);
+    assert_int_equal(pages_to(&w, "http://lead/"), 2);
     deliver(&w, w.sent.n - 1, SEND_ANSWERED, 400);
     run(&w, 30000);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
@@ -485,7 +492,7 @@ static void take_over(const char *config, struct world *b)
         advance(b, 30000);
         relay_all(&ab, &a, b);
     }
-    assert_int_equal(a.sent.n, 2);
+    assert_non_null(strstr(last_page(&a)->body, "\"reason\":\"new_alerts:1\""));
     assert_int_equal(newest(b)->at.lap, 1);
     assert_int_equal(newest(b)->new_alerts.rounds, 1);
     assert_string_equal(incident_state(newest(b)), "triggered");
@@ -504,7 +511,7 @@ static void the_next_node_continues_a_lap(void **state)
     assert_int_equal(pages_to(&b, "http://lead/"), 1);
     world_clear(&b);
     take_over(TWO_ALICE, &b); /* g1 has paged only Alice, not a step of the policy. */
-    assert_int_equal(pages_to(&b, "http://push/"), 0);
+    assert_int_equal(pages_to(&b, "http://push/"), 1);
     assert_int_equal(pages_to(&b, "http://call/"), 1);
     assert_int_equal(pages_to(&b, "http://lead/"), 0);
     assert_int_equal(pages_to(&b, "http://pager/"), 1);

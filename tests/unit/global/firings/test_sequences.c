@@ -21,6 +21,7 @@ static const char events[] = "abksl";
 struct alert_model {
     bool is_firing, has_firing, is_named, is_covered; /* A firing also exists during its gaps. */
     int resolved_s;
+    int fired_s; /* When the episode began, or 0 once a step has named it. */
     uint64_t episode;
     int64_t starts_wall_ms;
 };
@@ -53,13 +54,22 @@ static bool have_firings_ended(const struct model *m)
     return !is_open(m) && m->now_s - m->resolved_s >= (m->is_flapping ? WINDOW_S : NOTIFIED_S);
 }
 
+static bool has_relapsed(const struct model *m, const struct alert_model *a)
+{
+    return a->is_firing && a->fired_s > 0 && m->now_s - a->fired_s >= WINDOW_S;
+}
+
 static void judge_page(struct model *m, bool is_for_backup)
 {
-    bool has_uncovered = false, has_unnamed = false;
+    bool has_uncovered = false, has_unnamed = false, has_named = false;
 
     for (struct alert_model *a = m->alerts; a < m->alerts + ALERTS; a++) {
         has_uncovered |= a->is_firing && !a->is_covered;
+        /* M2: after a finished run, a firing that returns and lasts is new. */
+        a->is_named &= !has_relapsed(m, a);
         has_unnamed |= a->is_firing && !a->is_covered && !a->is_named;
+        has_named |= a->is_firing && !a->is_covered && a->is_named;
+        a->fired_s = 0;
         a->is_named |= a->is_firing;
     }
     require(m, has_uncovered, "M3, a page needs an unanswered alert");
@@ -68,6 +78,9 @@ static void judge_page(struct model *m, bool is_for_backup)
                 "M4, the backup follows the primary of the same run");
     else
         require(m, has_unnamed || m->may_restart, "M4, a run needs a cause");
+    /* M2: a run that has only unnamed firings pages the primary, and keeps its place. */
+    if (!is_for_backup && m->primary_s > 0 && !has_named && !m->may_restart)
+        return;
     m->primary_s = is_for_backup ? 0 : m->now_s;
     m->may_restart = false;
 }
@@ -134,6 +147,7 @@ static void toggle(struct model *m, struct alert_model *a)
         m->is_flapping = m->now_s - m->resolved_s < WINDOW_S;
     a->is_firing = !a->is_firing;
     a->has_firing = true;
+    a->fired_s = m->now_s;
     a->resolved_s = m->resolved_s = m->now_s;
     if (!was_open || !is_open(m))
         m->ack_ends_s = m->has_ack && is_open(m) ? m->now_s + WINDOW_S : 0;
@@ -157,7 +171,8 @@ static void acknowledge(struct model *m)
 static bool is_page_owed(const struct model *m)
 {
     for (const struct alert_model *a = m->alerts; a < m->alerts + ALERTS; a++) {
-        if (a->is_firing && !a->is_covered && (!a->is_named || m->primary_s > 0))
+        if (a->is_firing && !a->is_covered &&
+            (!a->is_named || has_relapsed(m, a) || m->primary_s > 0))
             return true;
     }
     return false;

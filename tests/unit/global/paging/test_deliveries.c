@@ -126,6 +126,8 @@ static void a_late_report_resumes_a_stopped_policy(void **state)
     report(&w, 1, "undelivered");
     world_restart(&w);
     run_seconds(&w, 1200);
+    report(&w, 2, "undelivered"); /* M4: the second step is retried once. */
+    run_seconds(&w, 60);
     assert_int_equal(pages_to(&w, ROOT), 0); /* Ann still counts as reached. */
     report(&w, 0, "undelivered");
     assert_int_equal(pages_to(&w, ROOT), 1);

@@ -1,0 +1,157 @@
+#include "global/core/firings/run_firings.h"
+
+#include "common/base/vec.h"
+#include "common/core/escalation/decide/decide.h"
+#include "global/core/config/config.h"
+#include "global/core/firings/named_firings.h"
+#include "global/core/firings/unrelayed_peers.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+
+static bool needs_answer(const struct member *m)
+{
+    return !m->covered && !member_suppressed(m);
+}
+
+/* ---- a run that has only unnamed firings ---- */
+
+/* Returns since when the oldest unnamed firing has waited, or TIME_NEVER. A node does not store
+ * that time, so the start of the firing replaces it after a restart. */
+static int64_t oldest_unnamed_mono(const struct incident *i)
+{
+    int64_t oldest_ms = TIME_NEVER;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        const struct member_firing *f = &m->firing;
+
+        if (needs_answer(m))
+            oldest_ms =
+                min_i64(oldest_ms, f->unnamed_mono_ms != 0 ? f->unnamed_mono_ms : f->began_mono_ms);
+    }
+    return oldest_ms;
+}
+
+/* M1: a named firing counts as firing while its resolve is in doubt. */
+static int64_t named_until_mono(const struct global *g, const struct incident *i)
+{
+    int64_t until_ms = node_now(g).mono_ms;
+    const struct member *m;
+
+    if (!i->activity.has_doubts)
+        return until_ms;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        int64_t doubt_ms = member_doubt_until_mono(g, m);
+
+        if (doubt_ms > until_ms && needs_answer(m) && named_includes(g, i, m))
+            until_ms = doubt_ms;
+    }
+    return until_ms;
+}
+
+/* The page to a new assignee can precede their run, and is then only among the marks. */
+static bool run_has_paged(const struct incident *i)
+{
+    VEC_EACH (&i->marks, const struct mark, m) {
+        if (m->done && i->at.to_assignee)
+            return true;
+    }
+    return deliveries_run_reached(&i->facts);
+}
+
+static struct only_unnamed find_only_unnamed(const struct global *g, const struct incident *i)
+{
+    struct only_unnamed ret = {.is_set = false};
+
+    if (i->unnamed_since_mono_ms == 0 || !run_has_paged(i))
+        return ret;
+    /* A named alert may be firing at a site that only another node reaches. */
+    if (!named_all_are_new(g, i) || unrelayed_firing_peer(g, i).n > 0)
+        return ret;
+    ret.oldest_ms = oldest_unnamed_mono(i);
+    ret.is_set = ret.oldest_ms != TIME_NEVER;
+    ret.since_ms = named_until_mono(g, i);
+    if (i->only_unnamed.is_set)
+        ret.since_ms = min_i64(ret.since_ms, i->only_unnamed.since_ms);
+    return ret;
+}
+
+/* ---- firings that return after a finished run ---- */
+
+static bool is_steady_since_step(const struct incident *i, const struct member *m)
+{
+    return stream_cursors_has(&i->notified_known, m->stream->uuid, m->firing.steady.epoch,
+                              m->firing.steady.episode);
+}
+
+static bool has_returned_since_step(const struct incident *i, const struct member *m)
+{
+    if (episode_id_cmp(m->firing.steady, m->firing.first) <= 0 || is_steady_since_step(i, m))
+        return false;
+    /* Another edge may have reported the same return just before the step. */
+    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
+        if (p->holds_open && is_steady_since_step(i, p) && !member_is_contradicted(p))
+            return false;
+    }
+    return true;
+}
+
+static void review_relapses(const struct global *g, struct incident *i)
+{
+    const struct now now = node_now(g);
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        int64_t returned_ms = m->firing.steady_mono_ms;
+        int64_t new_ms = returned_ms + node_config(g)->reopen_window_ms;
+
+        if (!needs_answer(m) || !has_returned_since_step(i, m))
+            continue;
+        if (new_ms <= (m->holds_open ? now.mono_ms : m->firing.episode.to_mono_ms))
+            facts_note_new_firing(&i->facts, now.wall_ms - (now.mono_ms - new_ms));
+        if (m->holds_open && (!i->relapse.is_set || returned_ms < i->relapse.since_ms))
+            i->relapse = (struct relapse){.is_set = true, .since_ms = returned_ms};
+    }
+}
+
+void run_firings_review(const struct global *g, struct incident *i)
+{
+    bool has_run = i->at.step >= 0 && !incident_acked(i);
+
+    i->only_unnamed = has_run ? find_only_unnamed(g, i) : (struct only_unnamed){.is_set = false};
+    i->relapse.is_set = false;
+    if (has_run && i->terminal != NULL)
+        review_relapses(g, i);
+}
+
+/* ---- a run whose firings have ended ---- */
+
+/* Returns whether the member has a firing of the run that had not ended at that time. */
+static bool continues_run(const struct global *g, const struct incident *i, const struct member *m,
+                          int64_t mono_ms)
+{
+    if (m->covered || member_is_bystander(m))
+        return false;
+    if (m->holds_open)
+        return named_includes(g, i, m);
+    return mono_ms - member_ended_episode(g, m).to_mono_ms < node_config(g)->reopen_window_ms;
+}
+
+bool run_firings_have_ended(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->new_alerts.n == 0 || incident_acked(i))
+        return false;
+    /* The next run is already due. */
+    if (i->at.step < 0 || restart_is_pending(&i->shared) || run_has_lost_firings(&i->shared))
+        return false;
+    /* The run has had a firing at all times since its last step. */
+    if (i->new_alerts.since_mono_ms <= i->step_mono_ms)
+        return false;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (continues_run(g, i, m, i->new_alerts.since_mono_ms))
+            return false;
+    }
+    return unrelayed_firing_peer(g, i).n == 0;
+}
