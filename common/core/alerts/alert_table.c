@@ -374,6 +374,8 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
         indexed_labels_update(t->lookup, a, true);
     a->is_later = !known || starts > a->ends_wall_ms;
     a->began_since = known && in->starts_wall_ms > a->updated_wall_ms;
+    a->shortened = was_firing && in->ends_wall_ms < a->ends_wall_ms;
+    a->resolved_early = false;
     a->moved = was_firing && a->ends_wall_ms != ends;
     a->leapt = a->moved &&
                (ends > a->ends_wall_ms + ALERT_LEAP_MS || ends < a->ends_wall_ms - ALERT_LEAP_MS);

@@ -70,6 +70,12 @@ struct alert {
     bool moved : 1;    /* the last put changed the endsAt of a firing alert */
     bool is_later : 1; /* the last put was for a firing that began after the previous one ended */
     bool began_since : 1; /* the last put had a startsAt after the time of the put before it */
+    bool shortened : 1;   /* the last put had an earlier endsAt than the firing alert */
+    /* Set by the edge if the last put is a resolve for paging, although its endsAt had not passed.
+     * The alert still fires in Alertmanager's view (M1). */
+    bool resolved_early : 1;
+    /* Set by the edge until it has forwarded that the alert's gap in doubt was real (M1). */
+    bool gap_confirmed : 1;
     /* set by the edge if the alert has a database row, possibly an outdated one */
     bool own_row : 1;
     bool logged : 1; /* set by the edge if the alert log has a record of it, possibly outdated */
@@ -98,10 +104,16 @@ struct alert {
     uint64_t forward_txn; /* set by the edge to the transaction of the last forwarded transition */
 };
 
+/* Returns whether the last post reported the alert as firing, and has not expired. */
+static inline bool alert_is_reported_firing(const struct alert *a)
+{
+    return a->firing && !a->resolved_early;
+}
+
 /* `firing` alone is Alertmanager's view, which the edge's own notifications and its API use. */
 static inline bool alert_fires_for_paging(const struct alert *a)
 {
-    return a->firing || a->kept_firing;
+    return alert_is_reported_firing(a) || a->kept_firing;
 }
 
 /* Prefetches the whole alert and its strings into the CPU cache. */

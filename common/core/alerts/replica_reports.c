@@ -73,13 +73,60 @@ static bool supersedes(const struct replica_reports *r, size_t at,
            r->v[i].starts_wall_ms < post->starts_wall_ms;
 }
 
-/* An evaluator moves endsAt backward only to resolve the alert. */
-static bool is_ending(const struct replica_report *old, const struct replica_report *post,
-                      struct now now)
+/* Returns the state of a post whose endsAt has not passed. An evaluator moves endsAt backward only
+ * to resolve the alert. */
+static enum replica_state unexpired_state(const struct replica_report *old,
+                                          const struct replica_report *post, struct now now)
 {
-    return post->until_mono_ms - now.mono_ms <= RESOLVE_AHEAD_MAX_MS &&
-           (post->ends_wall_ms < old->ends_wall_ms ||
-            (post->ends_wall_ms == old->ends_wall_ms && old->state == REPLICA_ENDING));
+    int64_t left_ms = post->until_mono_ms - now.mono_ms;
+    bool repeats_end = post->ends_wall_ms == old->ends_wall_ms && old->state >= REPLICA_ENDING;
+
+    if (post->ends_wall_ms >= old->ends_wall_ms && !repeats_end)
+        return REPLICA_FIRING;
+    if (left_ms <= EARLY_RESOLVE_MAX_MS)
+        return REPLICA_RESOLVED;
+    return left_ms <= RESOLVE_AHEAD_MAX_MS ? REPLICA_ENDING : REPLICA_FIRING;
+}
+
+/* Prometheus sets endsAt four resend delays ahead. It resends at the first evaluation after that
+ * delay, so the real period is up to twice as long. A quarter of a period allows for delivery. */
+static int64_t two_resends_ms(const struct replica_report *old, const struct replica_report *post,
+                              struct now now)
+{
+    int64_t valid_ms = max_i64(post->until_mono_ms - now.mono_ms, 0);
+    int64_t period_ms = max_i64(valid_ms / 4, old != NULL ? now.mono_ms - old->heard_mono_ms : 0);
+
+    return min_i64(2 * period_ms + period_ms / 4, valid_ms);
+}
+
+/* Returns whether the report's sender stands for several replicas, because it has resolved another
+ * startsAt while this one was firing. */
+static bool has_shared_sender(const struct replica_reports *r, const struct replica_report *report)
+{
+    for (size_t i = 0; i < r->n; i++) {
+        if (r->v[i].sender == report->sender && r->v[i].state == REPLICA_RESOLVED &&
+            r->v[i].ends_wall_ms > report->starts_wall_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Stops waiting for a replica that has returned with a new startsAt. Returns whether it was the
+ * last awaited one. */
+static bool note_return(struct replica_reports *r, const struct replica_report *post)
+{
+    bool has_returned = false;
+
+    for (size_t i = 0; i < r->n; i++) {
+        struct replica_report *old = &r->v[i];
+
+        if (!old->is_awaited || old->sender != post->sender || has_shared_sender(r, old))
+            continue;
+        old->is_awaited = false;
+        old->state = REPLICA_EXPIRED;
+        has_returned = true;
+    }
+    return has_returned && replica_reports_awaited_until_mono(r) == TIME_NEVER;
 }
 
 static bool is_new_resolve(const struct replica_reports *r, size_t at,
@@ -93,16 +140,25 @@ struct replica_update replica_reports_post(struct replica_reports *r, struct rep
                                            struct now now)
 {
     size_t at = find(r, &post);
-    struct replica_update u = {.new_resolve = is_new_resolve(r, at, &post)};
+    const struct replica_report *old = at < r->n ? &r->v[at] : NULL;
+    struct replica_update u = {0};
 
+    if (post.state == REPLICA_FIRING && old != NULL)
+        post.state = unexpired_state(old, &post, now);
+    post.heard_mono_ms = now.mono_ms;
+    post.two_resends_ms = two_resends_ms(old, &post, now);
+    u.resolves = post.state == REPLICA_RESOLVED;
+    u.new_resolve = is_new_resolve(r, at, &post);
     /* A resolve moves endsAt backward. This is a report that a peer has shared as firing, and it
      * looks resolved here only because this edge's clock is ahead. */
     if (u.new_resolve && at < r->n && r->v[at].state == REPLICA_FIRING && r->v[at].is_from_peer &&
         r->v[at].ends_wall_ms <= post.ends_wall_ms && r->v[at].until_mono_ms > now.mono_ms)
         return (struct replica_update){0};
-    if (post.state == REPLICA_FIRING && at < r->n && is_ending(&r->v[at], &post, now))
-        post.state = REPLICA_ENDING;
-    u.changed = at == r->n || r->v[at].state != post.state;
+    u.changed = old == NULL || old->state != post.state || old->is_awaited;
+    if (old != NULL && old->is_awaited)
+        replica_reports_end_wait(r);
+    else if (old == NULL && !u.resolves)
+        u.gap_confirmed = note_return(r, &post);
     for (size_t i = 0; i < r->n; i++) {
         if (i != at && r->v[i].state == REPLICA_FIRING &&
             (r->v[i].until_mono_ms <= now.mono_ms || supersedes(r, at, &post, i))) {
@@ -134,10 +190,19 @@ struct replica_update replica_reports_merge(struct replica_reports *r,
 
         if (at < r->n && !is_newer(&peer->v[i], &r->v[at]))
             continue;
+        if (at < r->n && r->v[at].is_awaited) {
+            /* The peer has not received a further post either. */
+            if (peer->v[i].ends_wall_ms == r->v[at].ends_wall_ms)
+                continue;
+            replica_reports_end_wait(r);
+            u.changed = true;
+        }
         u.changed |= at == r->n || r->v[at].state != peer->v[i].state;
         u.new_resolve |= is_new_resolve(r, at, &peer->v[i]);
         put(r, at, peer->v[i]);
         r->v[0].is_from_peer = true;
+        r->v[0].is_awaited = false;
+        r->v[0].two_resends_ms = 0; /* A peer does not pass on every resend. */
     }
     return u;
 }
@@ -151,4 +216,39 @@ int64_t replica_reports_until_mono(const struct replica_reports *r)
             until_ms = max_i64(until_ms, r->v[i].until_mono_ms);
     }
     return until_ms;
+}
+
+bool replica_reports_await(struct replica_reports *r, struct now now)
+{
+    replica_reports_end_wait(r);
+    for (size_t i = 0; i < r->n; i++) {
+        struct replica_report *report = &r->v[i];
+
+        if (report->state != REPLICA_FIRING || report->until_mono_ms <= now.mono_ms)
+            continue;
+        /* This edge cannot tell whether that replica misses a resend. */
+        if (report->two_resends_ms == 0) {
+            replica_reports_end_wait(r);
+            return true;
+        }
+        report->is_awaited = now.mono_ms < report->heard_mono_ms + report->two_resends_ms;
+    }
+    return replica_reports_awaited_until_mono(r) != TIME_NEVER;
+}
+
+int64_t replica_reports_awaited_until_mono(const struct replica_reports *r)
+{
+    int64_t until_ms = INT64_MIN;
+
+    for (size_t i = 0; i < r->n; i++) {
+        if (r->v[i].is_awaited)
+            until_ms = max_i64(until_ms, r->v[i].heard_mono_ms + r->v[i].two_resends_ms);
+    }
+    return until_ms != INT64_MIN ? until_ms : TIME_NEVER;
+}
+
+void replica_reports_end_wait(struct replica_reports *r)
+{
+    for (size_t i = 0; i < r->n; i++)
+        r->v[i].is_awaited = false;
 }

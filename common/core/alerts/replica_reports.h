@@ -9,11 +9,14 @@
  * posted one, preferring one that is not firing. */
 #define REPLICA_REPORTS_MAX 6
 
+/* A post that moves endsAt back to at most this far in the future is a resolve for paging. */
+#define EARLY_RESOLVE_MAX_MS (5 * MS_PER_S)
+
 /* These numbers are stored and sent to peers. */
 enum replica_state {
     REPLICA_FIRING,
     REPLICA_EXPIRED,
-    REPLICA_ENDING, /* The replica has resolved the alert, but its clock is slightly ahead. */
+    REPLICA_ENDING, /* The replica has resolved the alert, more than EARLY_RESOLVE_MAX_MS ahead. */
     REPLICA_RESOLVED
 };
 
@@ -23,6 +26,10 @@ struct replica_report {
     int64_t starts_wall_ms, ends_wall_ms;
     int64_t until_mono_ms; /* When a firing report expires. */
     bool is_from_peer;     /* A peer has determined that time. This is not stored or sent. */
+    /* The replica contradicts another one's resolve, and has not posted since that resolve. */
+    bool is_awaited;
+    int64_t heard_mono_ms;  /* When the report arrived, or when this edge resumed. */
+    int64_t two_resends_ms; /* How long the replica needs for two resends, or 0 if unknown. */
 };
 
 struct replica_reports {
@@ -31,8 +38,10 @@ struct replica_reports {
 };
 
 struct replica_update {
-    bool changed;     /* A report was added or removed, or has changed its state. */
-    bool new_resolve; /* A replica has resolved the alert, and is not just repeating that. */
+    bool changed;       /* A report was added or removed, or has changed its state. */
+    bool new_resolve;   /* A replica has resolved the alert, and is not just repeating that. */
+    bool resolves;      /* The post is a resolve, either new or repeated. */
+    bool gap_confirmed; /* The last awaited replica has returned with a new startsAt. */
 };
 
 /* Returns whether the sender is known to repeat its alerts and to resolve them explicitly. */
@@ -47,3 +56,11 @@ struct replica_update replica_reports_merge(struct replica_reports *r,
                                             const struct replica_reports *peer);
 /* Returns when the last firing report expires, or INT64_MIN if there is none. */
 int64_t replica_reports_until_mono(const struct replica_reports *r);
+
+/* Call this after a resolve. Returns whether another replica contradicts it, and awaits the next
+ * post of those replicas. The wait ends when any of them sends its old startsAt again. */
+bool replica_reports_await(struct replica_reports *r, struct now now);
+/* Returns when all awaited replicas will have missed two resends, or TIME_NEVER if there are none.
+ */
+int64_t replica_reports_awaited_until_mono(const struct replica_reports *r);
+void replica_reports_end_wait(struct replica_reports *r);

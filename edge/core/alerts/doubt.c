@@ -10,8 +10,9 @@
 struct tracked_alert {
     struct alert *alert;
     struct replica_reports reports;
-    int64_t ends_mono_ms;   /* See doubt_ends_mono. Unused while alert->firing is set. */
-    struct heap_node timer; /* Set while the alert is kept firing or in doubt. */
+    int64_t ends_mono_ms;   /* See doubt_ends_mono. Unused while it is reported firing. */
+    struct heap_node timer; /* The end of that state, or of the wait for a replica. */
+    struct paging_times times;
     bool unsaved;
     UT_hash_handle hh;
 };
@@ -88,6 +89,17 @@ static enum doubt_state state_of(const struct alert *a)
     return a->kept_firing ? DOUBT_KEPT_FIRING : a->in_doubt ? DOUBT_OPEN : DOUBT_NONE;
 }
 
+static void set_timer(struct edge *e, struct tracked_alert *t)
+{
+    int64_t at_ms = min_i64(replica_reports_awaited_until_mono(&t->reports),
+                            state_of(t->alert) != DOUBT_NONE ? t->ends_mono_ms : TIME_NEVER);
+
+    if (at_ms == TIME_NEVER)
+        heap_remove(&edge_modules(e)->doubts->timers, &t->timer);
+    else
+        heap_set(&edge_modules(e)->doubts->timers, &t->timer, at_ms);
+}
+
 static void set_state(struct edge *e, struct tracked_alert *t, enum doubt_state state,
                       int64_t ends_mono_ms)
 {
@@ -95,10 +107,10 @@ static void set_state(struct edge *e, struct tracked_alert *t, enum doubt_state 
     t->alert->kept_firing = state == DOUBT_KEPT_FIRING;
     t->alert->in_doubt = state == DOUBT_OPEN;
     t->ends_mono_ms = ends_mono_ms;
-    if (state == DOUBT_NONE)
-        heap_remove(&edge_modules(e)->doubts->timers, &t->timer);
-    else
-        heap_set(&edge_modules(e)->doubts->timers, &t->timer, ends_mono_ms);
+    /* The wait for a replica continues during a recurrence, but not after a certain resolve. */
+    if (state == DOUBT_NONE && !alert_is_reported_firing(t->alert))
+        replica_reports_end_wait(&t->reports);
+    set_timer(e, t);
 }
 
 static void begin_doubt(struct edge *e, struct tracked_alert *t, uint64_t *counter, struct now now)
@@ -109,6 +121,7 @@ static void begin_doubt(struct edge *e, struct tracked_alert *t, uint64_t *count
 
 static void on_expiry(struct edge *e, struct tracked_alert *t, struct now now)
 {
+    replica_reports_end_wait(&t->reports);
     if (replica_reports_until_mono(&t->reports) > now.mono_ms)
         begin_doubt(e, t, &edge_modules(e)->doubts->contradicted, now);
     else if (t->reports.n > 0 && t->reports.v[0].state != REPLICA_ENDING)
@@ -117,16 +130,40 @@ static void on_expiry(struct edge *e, struct tracked_alert *t, struct now now)
         set_state(e, t, DOUBT_NONE, now.mono_ms);
 }
 
+/* Returns the change that a put would have caused if alerts_put accepted early resolves. */
+static enum alert_change on_put(struct tracked_alert *t, enum alert_change change,
+                                const struct alert_input *in, bool resolves)
+{
+    struct alert *a = t->alert;
+    int64_t resolved_ms = t->times.ends_wall_ms;
+    bool was_firing = resolved_ms == 0 && (change == ALERT_REFRESH || change == ALERT_RESOLVED);
+
+    if (change == ALERT_IGNORED)
+        return change;
+    a->resolved_early = a->firing && resolves;
+    t->times.ends_wall_ms = a->resolved_early ? in->ends_wall_ms : 0;
+    t->unsaved |= t->times.ends_wall_ms != resolved_ms;
+    if (!alert_is_reported_firing(a))
+        return was_firing ? ALERT_RESOLVED : ALERT_QUIET;
+    if (change == ALERT_REFIRED && !a->kept_firing)
+        t->times.starts_wall_ms = 0;
+    if (resolved_ms == 0)
+        return change;
+    if (in->starts_wall_ms >= resolved_ms)
+        t->times.starts_wall_ms = in->starts_wall_ms;
+    return ALERT_REFIRED;
+}
+
 static enum alert_change on_report(struct edge *e, struct tracked_alert *t,
                                    enum alert_change change, struct replica_update u,
                                    struct now now)
 {
     struct alert *a = t->alert;
     int64_t until_ms = replica_reports_until_mono(&t->reports);
-    bool contradicted = until_ms > now.mono_ms;
 
     t->unsaved |= u.changed;
-    if (a->firing)
+    a->gap_confirmed |= u.gap_confirmed;
+    if (alert_is_reported_firing(a))
         return a->kept_firing ? ALERT_REFRESH : change;
     a->is_later = a->is_later && u.new_resolve && state_of(a) == DOUBT_NONE;
     if (change != ALERT_RESOLVED && state_of(a) == DOUBT_NONE)
@@ -134,26 +171,40 @@ static enum alert_change on_report(struct edge *e, struct tracked_alert *t,
     /* A repeat neither ends a doubt nor replaces an expiry that is due in this step. */
     if (!u.new_resolve && (a->in_doubt || (a->kept_firing && t->ends_mono_ms <= now.mono_ms)))
         return ALERT_IGNORED;
-    if (!u.new_resolve && contradicted) {
+    if (!u.new_resolve && until_ms > now.mono_ms) {
         set_state(e, t, DOUBT_KEPT_FIRING, until_ms);
         return ALERT_IGNORED;
     }
-    if (!contradicted)
+    if (!replica_reports_await(&t->reports, now))
         set_state(e, t, DOUBT_NONE, now.mono_ms);
-    else if (!a->in_doubt)
+    else if (a->in_doubt)
+        set_timer(e, t);
+    else
         begin_doubt(e, t, &edge_modules(e)->doubts->contradicted, now);
     return ALERT_RESOLVED;
 }
 
+/* Returns whether a post moves the end of the whole alert back to the present, or repeats that. */
+static bool is_early_resolve(const struct edge *e, const struct alert *a,
+                             const struct alert_input *in, struct now now)
+{
+    if (!a->firing || in->timeout || in->ends_wall_ms - now.wall_ms > EARLY_RESOLVE_MAX_MS)
+        return false;
+    return a->shortened ||
+           (a->has_reports && entry_of(e, a)->times.ends_wall_ms == in->ends_wall_ms);
+}
+
 /* A sender that is not an evaluator, such as amtool, speaks for the whole alert. */
 static enum alert_change on_other_sender(struct edge *e, struct alert *a, enum alert_change change,
+                                         const struct alert_input *in, bool resolves_early,
                                          struct now now)
 {
     struct tracked_alert *t;
 
-    if (!a->has_reports || change == ALERT_IGNORED)
+    if (change == ALERT_IGNORED || (!a->has_reports && !resolves_early))
         return change;
-    t = entry_of(e, a);
+    t = track(e, a, now);
+    change = on_put(t, change, in, resolves_early);
     t->unsaved |= t->reports.n > 0;
     t->reports.n = 0;
     return on_report(e, t, change, (struct replica_update){.new_resolve = true}, now);
@@ -164,7 +215,7 @@ enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_chan
                                 struct now now)
 {
     if (!sender_is_evaluator(r->user_agent, in->generator_url))
-        return on_other_sender(e, a, change, now);
+        return on_other_sender(e, a, change, in, is_early_resolve(e, a, in, now), now);
     struct tracked_alert *t = track(e, a, now);
     struct replica_report post = {
         .sender = replica_sender(r->from, in->generator_url),
@@ -173,8 +224,9 @@ enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_chan
         .ends_wall_ms = in->ends_wall_ms,
         .until_mono_ms = a->firing && a->extended ? a->until_mono_ms
                                                   : now.mono_ms + in->ends_wall_ms - now.wall_ms};
+    struct replica_update u = replica_reports_post(&t->reports, post, now);
 
-    return on_report(e, t, change, replica_reports_post(&t->reports, post, now), now);
+    return on_report(e, t, on_put(t, change, in, u.resolves), u, now);
 }
 
 bool doubt_on_change(struct edge *e, struct alert *a, enum alert_change change, struct now now)
@@ -182,10 +234,13 @@ bool doubt_on_change(struct edge *e, struct alert *a, enum alert_change change, 
     struct tracked_alert *t = entry_of(e, a);
     bool unsaved;
 
-    if (a->firing)
+    if (alert_is_reported_firing(a))
         set_state(e, t, DOUBT_NONE, now.mono_ms);
-    else if (change == ALERT_TIMED_OUT)
+    else if (change == ALERT_TIMED_OUT && !a->resolved_early)
         on_expiry(e, t, now);
+    a->resolved_early = a->resolved_early && a->firing;
+    if (!a->resolved_early)
+        t->times.ends_wall_ms = 0;
     unsaved = t->unsaved;
     t->unsaved = false;
     return unsaved && a->own_row;
@@ -201,12 +256,32 @@ void doubt_overrule(struct edge *e, const struct alert *a, struct now now)
 
 /* ---- timers ---- */
 
+/* M1: the replicas that contradicted the resolve have missed two resends. */
+static void confirm_gap(struct edge *e, struct tracked_alert *t, struct now now)
+{
+    t->alert->gap_confirmed = true;
+    replica_reports_end_wait(&t->reports);
+    if (t->alert->in_doubt)
+        set_state(e, t, DOUBT_NONE, now.mono_ms);
+    else
+        set_timer(e, t);
+}
+
 struct alert *doubt_expire(struct edge *e, struct now now)
 {
     while (doubt_next_ms(e) <= now.mono_ms) {
         struct tracked_alert *t =
             CONTAINER_OF(heap_first(&edge_modules(e)->doubts->timers), struct tracked_alert, timer);
 
+        if (replica_reports_awaited_until_mono(&t->reports) <= now.mono_ms) {
+            confirm_gap(e, t, now);
+            return t->alert;
+        }
+        /* The timer was for a replica that has posted in the meantime. */
+        if (state_of(t->alert) == DOUBT_NONE || now.mono_ms < t->ends_mono_ms) {
+            set_timer(e, t);
+            continue;
+        }
         if (t->alert->kept_firing) {
             on_expiry(e, t, now);
             return t->alert;
@@ -223,13 +298,28 @@ int64_t doubt_next_ms(const struct edge *e)
 
 int64_t doubt_ends_mono(const struct edge *e, const struct alert *a)
 {
-    return a->firing ? a->until_mono_ms : entry_of(e, a)->ends_mono_ms;
+    return alert_is_reported_firing(a) ? a->until_mono_ms : entry_of(e, a)->ends_mono_ms;
+}
+
+int64_t paging_starts_wall_ms(const struct edge *e, const struct alert *a)
+{
+    int64_t starts_ms = a->has_reports ? entry_of(e, a)->times.starts_wall_ms : 0;
+
+    return starts_ms != 0 ? max_i64(starts_ms, a->starts_wall_ms) : a->starts_wall_ms;
+}
+
+int64_t paging_ends_wall_ms(const struct edge *e, const struct alert *a)
+{
+    return a->resolved_early ? entry_of(e, a)->times.ends_wall_ms : a->ends_wall_ms;
 }
 
 static void grant_grace(struct edge *e, struct tracked_alert *t, struct now now)
 {
     int64_t until_ms = now.mono_ms + ALERTS_GRACE_MS;
 
+    for (size_t i = 0; i < t->reports.n; i++)
+        t->reports.v[i].heard_mono_ms = now.mono_ms;
+    set_timer(e, t);
     if (!alert_fires_for_paging(t->alert))
         return;
     for (size_t i = 0; i < t->reports.n; i++) {
@@ -261,12 +351,13 @@ const struct row_reports *doubt_row(const struct edge *e, const struct alert *a,
     const struct tracked_alert *t = a->has_reports ? entry_of(e, a) : NULL;
     struct row_reports *row;
 
-    if (t == NULL || t->reports.n == 0)
+    if (t == NULL || (t->reports.n == 0 && !a->resolved_early && t->times.starts_wall_ms == 0))
         return NULL;
     row = ARENA_NEW(arena, struct row_reports);
     *row = (struct row_reports){.at_wall_ms = now.wall_ms,
                                 .state = state_of(a),
                                 .left_ms = t->ends_mono_ms - now.mono_ms,
+                                .times = t->times,
                                 .reports = shifted(t->reports, -now.mono_ms)};
     return row;
 }
@@ -277,20 +368,25 @@ void doubt_restore(struct edge *e, struct alert *a, const struct row_reports *ro
     int64_t at_mono_ms = now.mono_ms - max_i64(now.wall_ms - row->at_wall_ms, 0);
 
     t->reports = shifted(row->reports, at_mono_ms);
-    set_state(e, t, a->firing ? DOUBT_NONE : row->state, at_mono_ms + row->left_ms);
+    t->times = row->times;
+    a->resolved_early = a->firing && t->times.ends_wall_ms != 0;
+    set_state(e, t, alert_is_reported_firing(a) ? DOUBT_NONE : row->state,
+              at_mono_ms + row->left_ms);
     grant_grace(e, t, now);
 }
 
 void doubt_on_peer(struct edge *e, struct alert *a, enum alert_change change,
-                   const struct row_reports *peer, struct now now)
+                   const struct alert_input *in, const struct row_reports *peer, struct now now)
 {
     if (peer == NULL) {
-        (void)on_other_sender(e, a, change, now);
+        (void)on_other_sender(e, a, change, in, false, now);
         return;
     }
     struct tracked_alert *t = track(e, a, now);
     struct replica_reports reports = shifted(peer->reports, now.mono_ms);
 
+    if (in != NULL)
+        change = on_put(t, change, in, false);
     (void)on_report(e, t, change, replica_reports_merge(&t->reports, &reports), now);
 }
 

@@ -1,5 +1,5 @@
 /* Decides what the resolve of a rule evaluator's alert means for paging (M1), and maintains the
- * alert's bits `has_reports`, `kept_firing` and `in_doubt`.
+ * alert's bits `has_reports`, `kept_firing`, `in_doubt`, `resolved_early` and `gap_confirmed`.
  *
  * Only forwarded alerts and inhibition sources are tracked. An entry lives as long as its alert, so
  * --alerts.max also limits this table. */
@@ -23,9 +23,10 @@ void edge_doubts_free(struct edge_doubts *t);
 enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_change change,
                                 const struct engine_request *r, const struct alert_input *in,
                                 struct now now);
-/* Like doubt_on_post, for an alert from a peer. `peer` is NULL if the peer has sent no reports. */
+/* Like doubt_on_post, for an alert from a peer. `peer` is NULL if the peer has sent no reports.
+ * `in` is NULL if only the reports are applied. */
 void doubt_on_peer(struct edge *e, struct alert *a, enum alert_change change,
-                   const struct row_reports *peer, struct now now);
+                   const struct alert_input *in, const struct row_reports *peer, struct now now);
 /* Adds the reports of a peer whose alert does not replace this edge's firing one. */
 void doubt_merge_reports(struct edge *e, const struct alert *a, const struct row_reports *peer,
                          struct now now);
@@ -41,7 +42,7 @@ void doubt_restore(struct edge *e, struct alert *a, const struct row_reports *ro
 void doubt_forget(struct edge *e, struct alert *a);
 
 /* Ends the doubts that have lasted for reopen_window. Returns the next alert that was kept firing
- * and has now expired, or NULL. */
+ * and has now expired, or whose gap is now confirmed. Returns NULL if there is none. */
 struct alert *doubt_expire(struct edge *e, struct now now);
 int64_t doubt_next_ms(const struct edge *e);
 
@@ -54,6 +55,9 @@ bool doubt_is_repeated_resolve(const struct edge *e, const struct alert *a,
 /* Returns when an alert with reports stops firing for paging or being in doubt, unless it is posted
  * again. The time may be in the past. */
 int64_t doubt_ends_mono(const struct edge *e, const struct alert *a);
+/* Return the alert's startsAt and endsAt for paging (see struct paging_times). */
+int64_t paging_starts_wall_ms(const struct edge *e, const struct alert *a);
+int64_t paging_ends_wall_ms(const struct edge *e, const struct alert *a);
 /* Returns the reports for the alert's row, or NULL if it has none. */
 const struct row_reports *doubt_row(const struct edge *e, const struct alert *a, struct now now,
                                     struct arena *arena);

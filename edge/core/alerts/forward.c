@@ -1,6 +1,7 @@
 #include "edge/core/alerts/forward.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stale_state.h"
 #include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/doubt.h"
@@ -50,17 +51,17 @@ static int64_t row_wall_ms(const struct spool_row *row, const char *key)
 static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now now)
 {
     struct spool_row row;
-    int64_t lasted_ms, starts_ms;
+    int64_t ends_ms = paging_ends_wall_ms(e, a), lasted_ms, starts_ms;
 
     if (alert_fires_for_paging(a))
         return WALL_ABSENT;
     if (!spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
-        return a->ends_wall_ms;
+        return ends_ms;
     lasted_ms = now.mono_ms - row.first_seen_mono_ms;
-    if (a->ends_wall_ms >= now.wall_ms - lasted_ms)
-        return a->ends_wall_ms;
+    if (ends_ms >= now.wall_ms - lasted_ms)
+        return ends_ms;
     starts_ms = row_wall_ms(&row, "starts_at_ms");
-    return a->ends_wall_ms < starts_ms ? starts_ms + lasted_ms : a->ends_wall_ms;
+    return ends_ms < starts_ms ? starts_ms + lasted_ms : ends_ms;
 }
 
 static bool was_suppressed(const struct edge *e, const struct alert *a)
@@ -82,13 +83,14 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                              .labels = words.labels,
                              .annotations = words.annotations,
                              .generator_url = words.generator_url,
-                             .starts_wall_ms = a->starts_wall_ms,
+                             .starts_wall_ms = paging_starts_wall_ms(e, a),
                              .ends_wall_ms = ended_wall_ms(e, a, now),
                              .suppressed_until_wall_ms =
                                  suppressed.n > 0 ? edge_suppress_until(e, a, now, out_arena(out))
                                                   : 0,
                              .is_copy = alert_fires_for_paging(a) && a->from_peer,
                              .in_doubt = a->in_doubt,
+                             .gap_confirmed = a->gap_confirmed,
                              .new_firing = a->new_firing};
 
     /* M2: the resolve replaces the episode's unsent rows, so it must show that no page was owed. */
@@ -184,7 +186,8 @@ void forward_restarted_firing(struct edge *e, struct alert *a, int64_t starts_wa
     /* An evaluator keeps its startsAt for as long as the alert fires. */
     bool missed_posts = a->missed_posts || (a->lost_uplink && a->has_reports && a->began_since);
 
-    if (!a->forwarded || !a->firing || is_same_firing(a->starts_wall_ms, starts_wall_ms) ||
+    if (!a->forwarded || !alert_is_reported_firing(a) ||
+        is_same_firing(paging_starts_wall_ms(e, a), starts_wall_ms) ||
         (!a->from_peer && ((a->posted && !missed_posts) || is_default)))
         return;
     a->starts_wall_ms = starts_wall_ms;
@@ -207,6 +210,25 @@ void forward_doubt_ended(struct edge *e, struct alert *a, struct now now, struct
     if (last == NULL || !last->end.in_doubt)
         return;
     (void)append(e, a, "explicit", STR_EMPTY, now, out);
+    a->forward_txn = out_txn(out);
+}
+
+void forward_gap_confirmed(struct edge *e, struct alert *a, struct now now, struct out *out)
+{
+    struct spool_row row;
+
+    if (!alert_fires_for_paging(a)) {
+        forward_doubt_ended(e, a, now, out);
+        return;
+    }
+    if (!edge_is_federated(e) || !spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
+        return;
+    /* A shorter gap would not have ended the firing. */
+    if (!row.firing || !row.chain.gap_in_doubt || row.chain.gap_ms < RESOLVED_DELAY_MS)
+        return;
+    a->new_firing = true;
+    (void)append(e, a, "open", arena_str(out_arena(out), row.suppressed), now, out);
+    a->new_firing = false;
     a->forward_txn = out_txn(out);
 }
 

@@ -52,6 +52,9 @@ void forward_no_longer_copy(struct edge *e, const struct alert *a, struct now no
 void forward_resolved_unseen(struct edge *e, struct alert *a, struct now now, struct out *out);
 /* Forwards a certain resolve if the alert's last forwarded resolve is still in doubt. */
 void forward_doubt_ended(struct edge *e, struct alert *a, struct now now, struct out *out);
+/* Reports that the alert's gap in doubt was real. If a recurrence has already been forwarded, it
+ * becomes a new firing (M1). */
+void forward_gap_confirmed(struct edge *e, struct alert *a, struct now now, struct out *out);
 /* Forwards a change in the suppression of an already forwarded alert. `cause` is "" if the alert is
  * not suppressed anymore. */
 void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,

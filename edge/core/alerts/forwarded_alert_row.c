@@ -33,6 +33,10 @@ static void add_reports(struct buf *b, const struct row_reports *row)
     add_number(b, STR(",\"replicas\":{\"at_ms\":"), row->at_wall_ms);
     add_number(b, STR(",\"doubt\":"), row->state);
     add_number(b, STR(",\"left_ms\":"), row->left_ms);
+    if (row->times.starts_wall_ms != 0)
+        add_number(b, STR(",\"starts_ms\":"), row->times.starts_wall_ms);
+    if (row->times.ends_wall_ms != 0)
+        add_number(b, STR(",\"ends_ms\":"), row->times.ends_wall_ms);
     buf_add_str(b, STR(",\"reports\":["));
     for (size_t i = 0; i < row->reports.n; i++) {
         const struct replica_report *r = &row->reports.v[i];
@@ -42,6 +46,8 @@ static void add_reports(struct buf *b, const struct row_reports *row)
         add_number(b, STR(","), r->starts_wall_ms);
         add_number(b, STR(","), r->ends_wall_ms);
         add_number(b, STR(","), r->until_mono_ms);
+        add_number(b, STR(","), r->two_resends_ms);
+        add_number(b, STR(","), r->is_awaited);
         buf_add_char(b, ']');
     }
     buf_add_str(b, STR("]}"));
@@ -85,7 +91,7 @@ static int64_t read_clamped(struct json_reader *r, int64_t min, int64_t max)
 
 static bool read_report(struct json_reader *r, struct replica_reports *to)
 {
-    int64_t v[5] = {0};
+    int64_t v[7] = {0};
 
     if (json_reader_kind(r) != JSON_ARRAY)
         return false;
@@ -102,7 +108,9 @@ static bool read_report(struct json_reader *r, struct replica_reports *to)
             .state = (enum replica_state)clamp_i64(v[1], REPLICA_FIRING, REPLICA_RESOLVED),
             .starts_wall_ms = v[2],
             .ends_wall_ms = v[3],
-            .until_mono_ms = clamp_i64(v[4], 0, ROW_DURATION_MAX_MS)};
+            .until_mono_ms = clamp_i64(v[4], 0, ROW_DURATION_MAX_MS),
+            .two_resends_ms = clamp_i64(v[5], 0, ROW_DURATION_MAX_MS),
+            .is_awaited = v[6] != 0};
     return true;
 }
 
@@ -121,6 +129,10 @@ static bool read_replicas(struct json_reader *r, struct arena *a, struct row_rep
             row->state = (enum doubt_state)read_clamped(r, DOUBT_NONE, DOUBT_KEPT_FIRING);
         } else if (str_eq_c(key, "left_ms")) {
             row->left_ms = read_clamped(r, -ROW_DURATION_MAX_MS, ROW_DURATION_MAX_MS);
+        } else if (str_eq_c(key, "starts_ms")) {
+            row->times.starts_wall_ms = read_clamped(r, 0, INT64_MAX);
+        } else if (str_eq_c(key, "ends_ms")) {
+            row->times.ends_wall_ms = read_clamped(r, 0, INT64_MAX);
         } else if (str_eq_c(key, "reports") && json_reader_kind(r) == JSON_ARRAY) {
             for (json_reader_open(r); json_reader_more(r);) {
                 if (!read_report(r, &row->reports))

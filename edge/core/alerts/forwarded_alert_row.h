@@ -13,11 +13,19 @@
 /* These numbers are stored. */
 enum doubt_state { DOUBT_NONE, DOUBT_OPEN, DOUBT_KEPT_FIRING };
 
+/* Alertmanager's rules ignore a resolve that arrives before its endsAt, and merge a recurrence with
+ * the earlier firing. Paging uses these times instead, unless they are 0. */
+struct paging_times {
+    int64_t starts_wall_ms; /* The startsAt of the recurrence. */
+    int64_t ends_wall_ms;   /* The endsAt of the resolve, while `resolved_early` is set. */
+};
+
 /* The state of doubt.h for one alert. All monotonic times count from the writing of the row. */
 struct row_reports {
     int64_t at_wall_ms;
     enum doubt_state state;
     int64_t left_ms; /* See doubt_ends_mono. */
+    struct paging_times times;
     struct replica_reports reports;
 };
 

@@ -24,17 +24,28 @@ struct version {
         age_ms; /* The time since the edge first saw the firing, or last received the resolve. */
 };
 
-/* Edges share alerts for paging, so a repeated resolve must not show in what they compare. */
+/* Edges share alerts for paging, so they do not compare Alertmanager's view. */
 static struct alert paging_view(const struct edge *e, const struct alert *a, struct now now)
 {
     struct alert view = *a;
 
+    view.firing = alert_fires_for_paging(a);
+    view.starts_wall_ms = paging_starts_wall_ms(e, a);
+    view.ends_wall_ms = paging_ends_wall_ms(e, a);
     if (a->kept_firing) {
-        view.firing = true;
         view.until_mono_ms = doubt_ends_mono(e, a);
         view.ends_wall_ms = now.wall_ms + view.until_mono_ms - now.mono_ms;
     }
     return view;
+}
+
+/* Returns NULL for an alert without reports, whose sender speaks for the whole alert. */
+static const struct row_reports *shared_reports(const struct edge *e, const struct alert *a,
+                                                struct now now, struct arena *arena)
+{
+    const struct row_reports *row = doubt_row(e, a, now, arena);
+
+    return row != NULL && row->reports.n > 0 ? row : NULL;
 }
 
 static struct version version_of(const struct edge *e, const struct alert *a, struct now now)
@@ -66,7 +77,7 @@ void peer_alert_encode(struct buf *b, const struct edge *e, const struct alert *
     size_t opened = pb_open(b, FIELD_ROW);
     struct alert view = paging_view(e, a, now);
 
-    alert_row_add(b, &view, doubt_row(e, a, now, scratch), now, scratch);
+    alert_row_add(b, &view, shared_reports(e, a, now, scratch), now, scratch);
     pb_close(b, opened);
     /* The arrival time of a copy says nothing about its firing, so it must not outrank a resolve.
      */
@@ -115,7 +126,8 @@ void peer_alert_restore_origin(const struct edge *e, struct alert *a)
     if (a->posted || !spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row))
         return;
     a->from_peer = alert_fires_for_paging(a) && str_contains(row.json, STR(",\"copy\":true"));
-    a->posted_resolved = !a->firing && str_contains(row.json, STR(",\"reason\":\"explicit\""));
+    a->posted_resolved =
+        !alert_is_reported_firing(a) && str_contains(row.json, STR(",\"reason\":\"explicit\""));
 }
 
 /* A copy must not replace another sender's firing, which would then resolve with the copy. */
@@ -132,7 +144,7 @@ static bool put(struct edge *e, struct alert_input in, const struct row_reports 
     in.starts_wall_ms = min_i64(in.starts_wall_ms, in.ends_wall_ms);
     if (alerts_put(edge_alerts(e), &in, now, ret, &change) < 0 || change == ALERT_IGNORED)
         return false;
-    doubt_on_peer(e, *ret, change, reports, now);
+    doubt_on_peer(e, *ret, change, &in, reports, now);
     (*ret)->posted = (*ret)->from_peer = true;
     (*ret)->posted_resolved = !(*ret)->firing;
     edge_alert_changed(e, *ret, change, forward_admits(e, 1, out), now, out);
@@ -194,7 +206,7 @@ enum peer_alert_result peer_alert_merge(struct edge *e, struct str bytes, struct
     if (a != NULL && !row.firing && doubt_is_repeated_resolve(e, a, row.reports, now))
         return PEER_ALERT_IGNORED;
     if (a != NULL && !row.firing && a->in_doubt && row.reports != NULL) {
-        doubt_on_peer(e, *ret, ALERT_QUIET, row.reports, now);
+        doubt_on_peer(e, *ret, ALERT_QUIET, NULL, row.reports, now);
         edge_paging_changed(e, *ret, ALERT_QUIET, now, out);
         return PEER_ALERT_APPLIED;
     }
@@ -225,5 +237,5 @@ void peer_alert_extend(struct edge *e, struct alert *a, int64_t for_ms, struct n
                                    .starts_wall_ms = a->starts_wall_ms,
                                    .ends_wall_ms = now.wall_ms + 2 * for_ms,
                                    .timeout = true},
-              doubt_row(e, a, now, out_arena(out)), now, &a, out);
+              shared_reports(e, a, now, out_arena(out)), now, &a, out);
 }

@@ -186,20 +186,21 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
 /* Opens or closes the alert's episode in the spool. The decision depends on a->forwarded and not on
  * `change`, so that an alert that did not fit into the spool is retried when its sender repeats
  * it. */
-static void forward(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
-                    struct now now, struct out *out)
+static void forward_episode(struct edge *e, struct alert *a, enum alert_change change,
+                            bool admitted, struct now now, struct out *out)
 {
     struct edge_transitions *transitions = edge_modules(e)->transitions;
+    bool is_resolve = change == ALERT_QUIET || change == ALERT_RESOLVED || a->resolved_early;
     bool durable;
 
-    if (a->firing && a->forwarded)
+    if (alert_is_reported_firing(a) && a->forwarded)
         forward_repeated(e, a, now, out);
-    if (change == ALERT_QUIET && a->has_reports && !a->kept_firing && !a->in_doubt)
+    if (is_resolve && a->has_reports && !alert_fires_for_paging(a) && !a->in_doubt)
         forward_doubt_ended(e, a, now, out);
     if (change == ALERT_QUIET && a->is_later && a->starts_wall_ms < a->ends_wall_ms &&
         edge_is_federated(e) && edge_forwards(e, alert_labels(a, out_arena(out))))
         forward_resolved_unseen(e, a, now, out);
-    if (a->firing && !a->forwarded) {
+    if (alert_is_reported_firing(a) && !a->forwarded) {
         if (edge_config(e)->federation == NULL ||
             !edge_forwards(e, alert_labels(a, out_arena(out))))
             return;
@@ -224,6 +225,15 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
     if (durable)
         a->forward_txn = out_txn(out);
     edge_put_alert_row(e, a, now, out);
+}
+
+static void forward(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
+                    struct now now, struct out *out)
+{
+    if (a->gap_confirmed)
+        forward_gap_confirmed(e, a, now, out);
+    forward_episode(e, a, change, admitted, now, out);
+    a->gap_confirmed = false;
 }
 
 /* Records in the ledger that the alert has started or stopped firing, for the history. Annotations
@@ -298,7 +308,7 @@ void edge_paging_changed(struct edge *e, struct alert *a, enum alert_change chan
                          struct out *out)
 {
     edge_mute_alert(e, a, now, out_arena(out));
-    forward(e, a, change, true, now, out);
+    forward(e, a, change, !a->firing || forward_admits(e, 1, out), now, out);
     edge_put_alert_row(e, a, now, out);
 }
 
@@ -358,7 +368,7 @@ void edge_sweep_alerts(struct edge *e, int64_t reopen_ms, struct now now, struct
     while (a != NULL) {
         uint64_t fp = a->fp;
 
-        if (!alert_fires_for_paging(a) && !a->in_doubt && a->groups == NULL &&
+        if (!a->firing && !a->kept_firing && !a->in_doubt && a->groups == NULL &&
             !has_uncommitted_transition(e, a) &&
             llabs(now.wall_ms - a->updated_wall_ms) >= keep_resolved_ms(a, reopen_ms)) {
             edge_delete_alert_row(e, a, out);

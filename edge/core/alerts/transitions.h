@@ -28,8 +28,7 @@ void edge_transitions_free(struct edge_transitions *transitions);
  * is true if the spool has room to start forwarding the alert. */
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                         struct now now, struct out *out);
-/* Applies a change that concerns only paging, because the alert is already resolved in
- * Alertmanager's view (doubt.h). */
+/* Applies a change that concerns only paging, and not Alertmanager's view (doubt.h). */
 void edge_paging_changed(struct edge *e, struct alert *a, enum alert_change change, struct now now,
                          struct out *out);
 /* Returns whether the federation file selects an alert with these labels (forward_selection.h). */

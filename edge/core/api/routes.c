@@ -153,11 +153,13 @@ static struct post_count count_post(const struct edge *e, const struct api_post 
     for (size_t i = 0; i < post->n; i++) {
         const struct alert_input *in = &post->v[i];
         const struct alert *a = alerts_find(edge_alerts(e), in->fp);
-        bool firing = alert_read(a, in, now).left_ms > 0, forwarded = a != NULL && a->forwarded;
+        int64_t left_ms = alert_read(a, in, now).left_ms;
+        bool firing = left_ms > 0, forwarded = a != NULL && a->forwarded;
+        bool may_resolve = left_ms <= EARLY_RESOLVE_MAX_MS;
 
         count.unknown += a == NULL;
         count.episodes += firing && !forwarded && edge_forwards(e, in->labels);
-        count.changes += a != NULL && (firing ? a->kept_firing : forwarded || a->in_doubt);
+        count.changes += a != NULL && (may_resolve ? forwarded || a->in_doubt : a->kept_firing);
     }
     return count;
 }

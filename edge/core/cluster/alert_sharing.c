@@ -146,10 +146,10 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
 {
     struct alert_sharing *s = edge_modules(e)->alert_sharing;
     struct shared_alert *shared = find(s, a->fp);
-    bool may_be_copy = a->forwarded && a->firing && (a->from_peer || !a->posted);
+    bool may_be_copy = a->forwarded && alert_is_reported_firing(a) && (a->from_peer || !a->posted);
 
     a->posted = true;
-    a->posted_resolved = !a->firing;
+    a->posted_resolved = !alert_is_reported_firing(a);
     a->from_peer = a->missed_posts = a->lost_uplink = false;
     if (may_be_copy && edge_is_federated(e))
         forward_no_longer_copy(e, a, now, out);

@@ -317,13 +317,15 @@ static void extend_chain(struct spool_chain *c, const struct spool_chain *before
 }
 
 /* Relates the new row `r` to the resolved episode `last`. A repeated resolve does not move the
- * start of the gap, unless it ends a doubt (M1). */
+ * start of the gap, unless it comes from the last replica (M1). */
 static void follow_resolve(struct spool *s, struct kept_row *r, const struct spool_resolve *last,
-                           struct out *out)
+                           bool gap_confirmed, struct out *out)
 {
     if (r->firing) {
         r->chain.gap_ms = r->first_seen_mono_ms - last->end.mono_ms;
-        r->chain.gap_in_doubt = last->end.in_doubt;
+        r->chain.gap_in_doubt = last->end.in_doubt && !gap_confirmed;
+        /* Another edge may still report the doubt, so the length of the gap is not enough. */
+        r->chain.new_firing |= gap_confirmed && r->chain.gap_ms >= RESOLVED_DELAY_MS;
         if (!r->chain.new_firing)
             extend_chain(&r->chain, &last->chain);
         recent_resolves_remove(&s->resolves, r->fp, out);
@@ -333,9 +335,11 @@ static void follow_resolve(struct spool *s, struct kept_row *r, const struct spo
         r->first_seen_mono_ms = last->first_seen_mono_ms;
         r->transitions = last->transitions + 1;
         r->chain = last->chain;
-        if (r->end.in_doubt)
-            r->end = last->end;
-        else
+        if (r->end.in_doubt || gap_confirmed) {
+            r->end.wall_ms = last->end.wall_ms;
+            r->end.mono_ms = last->end.mono_ms;
+        }
+        if (!r->end.in_doubt)
             remember_resolve(s, r, out);
     }
 }
@@ -381,7 +385,7 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
     } else {
         kept_row_begin_chain(&fields);
         if (last != NULL)
-            follow_resolve(s, &fields, last, out);
+            follow_resolve(s, &fields, last, c->gap_confirmed, out);
         /* A resolved episode keeps its last row until all global nodes have it. */
         if (older != NULL && older->episode != fields.episode)
             older = NULL;

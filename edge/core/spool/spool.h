@@ -111,7 +111,8 @@ struct spool_change {
     bool is_copy;                         /* The alert came from a peer. */
     struct str report;                    /* For a probe, a JSON object. Otherwise empty. */
     bool in_doubt;                        /* The resolve is in doubt (M1). */
-    bool new_firing; /* Opens a new episode and a new chain, even if the alert is firing. */
+    bool gap_confirmed; /* The previous resolve, which was in doubt, has proved true. */
+    bool new_firing;    /* Opens a new episode and a new chain, even if the alert is firing. */
 };
 
 struct spool *spool_new(uint64_t bytes_max);

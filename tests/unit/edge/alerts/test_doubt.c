@@ -251,7 +251,7 @@ static void a_resolve_from_a_fast_clock_is_not_an_expiry(void **state)
     PAIR("Down");
 
     miss_scrape(*state, &a, &b);
-    a.valid_ms = 2 * MS_PER_S;
+    a.valid_ms = 10 * MS_PER_S;
     fire(*state, &a);
     driver_advance(*state, a.valid_ms);
     assert_forwarded(*state, "Down", "resolved");
@@ -267,6 +267,163 @@ static void a_flapping_replica_does_not_displace_a_firing_one(void **state)
         end(*state, &b);
         assert_forwarded(*state, "Down", "in doubt");
     }
+}
+
+/* ---- resolves from a clock that is slightly ahead ---- */
+
+static void end_ahead(struct driver *d, struct replica *r, int64_t ahead_ms)
+{
+    r->ends_ms = d->now.wall_ms + ahead_ms;
+    repeat(d, r);
+}
+
+static void fire_again(struct driver *d, struct replica *r)
+{
+    r->starts_ms = d->now.wall_ms;
+    fire(d, r);
+}
+
+static void an_early_resolve_counts_only_for_paging(void **state)
+{
+    static const char *const agents[] = {"curl/7.88.1", "Prometheus/3.5.0"};
+    struct driver *d = *state;
+
+    for (size_t i = 0; i < ARRAY_SIZE(agents); i++) {
+        struct replica r = prometheus("Down", "10.0.0.1");
+        uint64_t seq;
+
+        r.agent = agents[i];
+        fire_again(d, &r);
+        end_ahead(d, &r, 5001);
+        assert_forwarded(d, "Down", "firing");
+        end_ahead(d, &r, 5000);
+        assert_forwarded(d, "Down", "resolved");
+        assert_true(str_contains(row_of(d, "Down").json, STR("\"explicit\"")));
+        seq = row_of(d, "Down").seq;
+        repeat(d, &r);
+        edge_restart(d, CONFIG, SITE);
+        edge_reconfigure(d, CONFIG, SITE);
+        driver_advance(d, MS_PER_MIN);
+        assert_true(shows(d, "/api/v2/alerts", "\"Down\""));
+        driver_advance(d, ALERTS_GRACE_MS);
+        assert_int_equal(row_of(d, "Down").seq, seq);
+    }
+}
+
+static void a_recurrence_after_an_early_resolve_has_its_own_start(void **state)
+{
+    struct driver *d = *state;
+    struct replica r = prometheus("Down", "10.0.0.1");
+
+    fire(d, &r);
+    end_ahead(d, &r, 300);
+    driver_advance(d, 30 * MS_PER_S);
+    fire_again(d, &r);
+    assert_forwarded(d, "Down", "firing");
+    assert_int_equal(row_of(d, "Down").chain.gap_ms, 30 * MS_PER_S);
+    assert_int_equal(row_of(d, "Down").starts_wall_ms, r.starts_ms);
+    edge_restart(d, CONFIG, SITE);
+    fire(d, &r);
+    assert_true(shows(d, "/api/v2/alerts", "\"startsAt\":\"2025-12-31T23:59:00"));
+    end(d, &r);
+    assert_int_equal(row_of(d, "Down").starts_wall_ms, r.starts_ms);
+}
+
+static void an_early_resolve_begins_and_ends_a_doubt(void **state)
+{
+    PAIR("Down");
+
+    for (int early = 1; early <= 3; early++) {
+        fire_again(*state, &a);
+        fire_again(*state, &b);
+        driver_advance(*state, MS_PER_S);
+        end_ahead(*state, &a, (early & 1) != 0 ? 300 : 0);
+        assert_forwarded(*state, "Down", "in doubt");
+        end_ahead(*state, &b, (early & 2) != 0 ? 300 : 0);
+        assert_forwarded(*state, "Down", "resolved");
+        driver_advance(*state, VALID_MS);
+        assert_forwarded(*state, "Down", "resolved");
+    }
+}
+
+/* ---- a replica that does not confirm its report ---- */
+
+#define TWO_RESENDS_MS (135 * MS_PER_S)
+
+static void two_missed_resends_end_the_doubt(void **state)
+{
+    static const struct {
+        int64_t period_s, doubt_s;
+    } cases[] = {{0, 135}, {60, 135}, {80, 180}, {120, 240}};
+    struct driver *d = *state;
+    PAIR("Down");
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        int64_t doubt_ms = cases[i].doubt_s * MS_PER_S;
+
+        fire_again(d, &a);
+        fire_again(d, &b);
+        driver_advance(d, cases[i].period_s * MS_PER_S);
+        miss_scrape(d, &a, &b);
+        driver_advance(d, doubt_ms - 1);
+        assert_forwarded(d, "Down", "in doubt");
+        driver_advance(d, 1);
+        assert_forwarded(d, "Down", "resolved");
+        assert_int_equal(row_of(d, "Down").end.mono_ms, d->now.mono_ms - doubt_ms);
+    }
+}
+
+static void a_replica_that_returns_with_a_new_start_begins_a_firing(void **state)
+{
+    PAIR("Down");
+
+    miss_scrape(*state, &a, &b);
+    driver_advance(*state, MS_PER_MIN);
+    fire_again(*state, &a);
+    assert_true(row_of(*state, "Down").chain.new_firing);
+    assert_false(row_of(*state, "Down").chain.gap_in_doubt);
+}
+
+static void recur_in_doubt(struct driver *d, struct replica *silent, struct replica *r)
+{
+    miss_scrape(d, silent, r);
+    driver_advance(d, 30 * MS_PER_S);
+    fire_again(d, r);
+    assert_true(row_of(d, "Down").chain.gap_in_doubt);
+}
+
+static void a_recurrence_is_new_once_the_other_replica_returns(void **state)
+{
+    PAIR("Down");
+
+    recur_in_doubt(*state, &a, &b);
+    fire_again(*state, &a);
+    assert_true(row_of(*state, "Down").chain.new_firing);
+}
+
+static void a_recurrence_is_new_after_two_resends_that_the_edge_could_receive(void **state)
+{
+    PAIR("Down");
+
+    recur_in_doubt(*state, &a, &b);
+    edge_restart(*state, CONFIG, SITE);
+    driver_advance(*state, TWO_RESENDS_MS - 1);
+    assert_false(row_of(*state, "Down").chain.new_firing);
+    driver_advance(*state, 1);
+    assert_forwarded(*state, "Down", "firing");
+    assert_true(row_of(*state, "Down").chain.new_firing);
+}
+
+static void the_old_start_proves_a_gap_false_even_behind_a_proxy(void **state)
+{
+    struct replica a = prometheus("Down", "10.0.0.1"), b = a;
+
+    b.starts_ms++;
+    recur_in_doubt(*state, &a, &b);
+    fire(*state, &a);
+    edge_restart(*state, CONFIG, SITE);
+    driver_advance(*state, VALID_MS - 1);
+    assert_true(row_of(*state, "Down").chain.gap_in_doubt);
 }
 
 /* ---- repeated resolves ---- */
@@ -431,7 +588,7 @@ static void a_source_at_a_peer_inhibits_for_as_long(void **state)
     fire(d, &a);
     fire_symptom(peer_after(*state, 2));
     miss_scrape(d, &a, &b);
-    assert_false(shows(peer_after(*state, 180), "/api/v2/alerts", "suppressed"));
+    assert_false(shows(peer_after(*state, 120), "/api/v2/alerts", "suppressed"));
     end(d, &a);
     assert_forwarded(peer_after(*state, 59), "Symptom", "inhibited");
     assert_forwarded(peer_after(*state, 2), "Symptom", "firing");
@@ -464,6 +621,21 @@ static void a_copy_follows_the_doubt_of_its_original(void **state)
     assert_forwarded(peer_after(*state, 240), "Down", "in doubt");
     end(d, &a);
     assert_forwarded(peer_after(*state, 2), "Down", "resolved");
+}
+
+static void a_copy_follows_an_early_resolve(void **state)
+{
+    struct driver *d = cluster_net_node(*state, 0);
+    struct replica r = prometheus("Down", "10.0.0.1");
+
+    fire(d, &r);
+    assert_forwarded(peer_after(*state, 10), "Down", "firing");
+    end_ahead(d, &r, 5000);
+    assert_forwarded(peer_after(*state, 2), "Down", "resolved");
+    (void)peer_after(*state, 20);
+    assert_true(shows(d, "/api/v2/alerts", "\"Down\""));
+    fire_again(d, &r);
+    assert_int_equal(row_of(peer_after(*state, 10), "Down").starts_wall_ms, r.starts_ms);
 }
 
 static void edges_that_each_receive_one_replica_agree(void **state)
@@ -500,6 +672,14 @@ int main(void)
         EDGE_TEST(a_resolve_from_anyone_else_is_certain),
         EDGE_TEST(a_resolve_from_a_fast_clock_is_not_an_expiry),
         EDGE_TEST(a_flapping_replica_does_not_displace_a_firing_one),
+        EDGE_TEST(an_early_resolve_counts_only_for_paging),
+        EDGE_TEST(a_recurrence_after_an_early_resolve_has_its_own_start),
+        EDGE_TEST(an_early_resolve_begins_and_ends_a_doubt),
+        EDGE_TEST(two_missed_resends_end_the_doubt),
+        EDGE_TEST(a_replica_that_returns_with_a_new_start_begins_a_firing),
+        EDGE_TEST(a_recurrence_is_new_once_the_other_replica_returns),
+        EDGE_TEST(a_recurrence_is_new_after_two_resends_that_the_edge_could_receive),
+        EDGE_TEST(the_old_start_proves_a_gap_false_even_behind_a_proxy),
         EDGE_TEST(a_repeated_resolve_affects_only_the_alertmanager_view),
         EDGE_TEST(a_kept_alert_survives_restart_and_sweep_until_it_expires),
         EDGE_TEST(the_return_of_a_kept_alert_waits_for_its_commit),
@@ -512,6 +692,7 @@ int main(void)
         CLUSTER_TEST(a_source_at_a_peer_inhibits_for_as_long),
         CLUSTER_TEST(the_doubt_of_a_dead_peer_stops_inhibiting),
         CLUSTER_TEST(a_copy_follows_the_doubt_of_its_original),
+        CLUSTER_TEST(a_copy_follows_an_early_resolve),
         CLUSTER_TEST(edges_that_each_receive_one_replica_agree),
     };
 
