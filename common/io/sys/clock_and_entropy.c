@@ -1,5 +1,7 @@
 #include "common/io/sys/clock_and_entropy.h"
 
+#include "common/base/mono_origin.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <sys/random.h>
@@ -29,14 +31,14 @@ struct now clock_now(void)
 
 int64_t clock_mono_ms(void)
 {
-    return clock_ms(CLOCK_BOOTTIME);
+    return MONO_ORIGIN_MS + clock_ms(CLOCK_BOOTTIME);
 }
 
 int64_t clock_mono_us(void)
 {
     struct timespec ts = read_clock(CLOCK_BOOTTIME);
 
-    return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
+    return MONO_ORIGIN_MS * 1000 + (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
 }
 
 int64_t clock_wall_ms(void)

@@ -1,5 +1,6 @@
 #include "common/io/sys/loop.h"
 
+#include "common/base/mono_origin.h"
 #include "common/base/queue.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -69,9 +70,9 @@ static void timers_arm(struct loop *loop)
 
     if (at_ms >= loop->armed_ms)
         return;
-    at_ms = max_i64(at_ms, 1); /* A time of zero would disarm the timerfd. */
-    spec.it_value.tv_sec = at_ms / MS_PER_S;
-    spec.it_value.tv_nsec = at_ms % MS_PER_S * 1000000;
+    at_ms = max_i64(at_ms, MONO_ORIGIN_MS + 1); /* A time of zero would disarm the timerfd. */
+    spec.it_value.tv_sec = (at_ms - MONO_ORIGIN_MS) / MS_PER_S;
+    spec.it_value.tv_nsec = (at_ms - MONO_ORIGIN_MS) % MS_PER_S * 1000000;
     if (timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &spec, NULL) < 0)
         abort(); /* The descriptor and the time are valid, so only a bug can cause this. */
     loop->armed_ms = at_ms;

@@ -1,5 +1,6 @@
 #include "global/core/preview/dry_run.h"
 
+#include "common/base/mono_origin.h"
 #include "common/base/vec.h"
 #include "common/core/mute/silence.h"
 #include "global/core/config/config.h"
@@ -20,8 +21,6 @@
 #include <assert.h>
 
 #define NODE_NAME "dry-run"
-/* The engine treats a monotonic time of 0 as unknown, and subtracts long delays from this clock. */
-#define START_MONO_MS (1000 * MS_PER_DAY)
 #define TABLE_SIZE_MAX 10000000
 
 /* An input that is applied within an engine step. */
@@ -246,7 +245,7 @@ struct dry_run *dry_run_new(const struct dry_run_options *options)
     d->options = *options;
     copy_config(&d->config, global_config_ref(options->config));
     d->arena = arena_new(KIB(64));
-    d->now = (struct now){.mono_ms = START_MONO_MS, .wall_ms = options->start_wall_ms};
+    d->now = (struct now){.mono_ms = MONO_ORIGIN_MS, .wall_ms = options->start_wall_ms};
     d->engine =
         options->new_engine(&(struct global_options){.node = NODE_NAME,
                                                      .zones = options->zones,

@@ -2,6 +2,7 @@
 #include "common/io/sys/files.h"
 
 #include "common/base/confined_path.h"
+#include "common/base/mono_origin.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
@@ -142,6 +143,7 @@ static void clocks_are_consistent(void **state)
 
     (void)state;
     assert_true(a.mono_ms <= us / 1000 && us / 1000 <= b.mono_ms);
+    assert_true(a.mono_ms >= MONO_ORIGIN_MS);
     /* The wall clock must be later than November 2023. */
     assert_true(a.wall_ms > INT64_C(1700000000000));
     assert_true(entropy_seed() != entropy_seed());
