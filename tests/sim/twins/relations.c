@@ -202,7 +202,7 @@ static void add_restarts(struct pair *p, bool reboots)
 
         e.t = draw_between(&p->rand, STORY_BEGINS_S, STORY_ENDS_S - 200);
         e.nodes = ONE(draw_member(&p->rand, p->plain.org.nodes));
-        e.nodes |= draw_percent(&p->rand, 40) ? ONE(G1) : 0;
+        e.nodes |= draw_percent(&p->rand, 60) ? ONE(G1) : 0;
         while (!is_quiet(p, e.t))
             e.t++;
         add_optional(p, e);

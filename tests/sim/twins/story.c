@@ -52,8 +52,10 @@ static struct event draw_action(struct rand *rand, const struct organization *or
     struct event e;
 
     if (org->standby_user != NOBODY || draw_percent(rand, 70))
-        return draw_answer(rand, org, t, draw_or_zero(rand, 35, 60, 500));
+        return draw_answer(rand, org, t, draw_or_zero(rand, 35, 40, 350));
     e = draw_login(rand, org, t, verbs[rand_below(rand, ARRAY_SIZE(verbs))]);
+    if (e.by > CLEO) /* Other teams lack the permission. */
+        e.by = RITA;
     if (e.verb != REASSIGN && e.verb != RESPONDER)
         return e;
     if (draw_percent(rand, 50))
@@ -74,11 +76,14 @@ static struct event draw_change(struct rand *rand, unsigned hosts, unsigned firi
     return e;
 }
 
-static int draw_pause(struct rand *rand)
+/* A long pause after an answer lets that answer expire. */
+static int draw_pause(struct rand *rand, int last_verb)
 {
     static const int longest[] = {14, 30, 60, 60, 120, 120, 260};
     int high = longest[rand_below(rand, ARRAY_SIZE(longest))];
 
+    if (verb_is_answer(last_verb) && draw_percent(rand, 25))
+        high = 300;
     return draw_between(rand, high / 2, high);
 }
 
@@ -89,11 +94,11 @@ void story_add_events(struct record *story, struct rand *rand, int from, int to)
 
     while (__builtin_popcount(hosts) > 2 && draw_percent(rand, 60))
         hosts &= ~ONE(draw_member(rand, hosts));
-    for (int t = from; t < to; t += draw_pause(rand)) {
+    for (int t = from; t < to; t += draw_pause(rand, e.verb)) {
         unsigned action_percent = e.verb == FIRE ? 60 : firing != 0 ? 25 : 10;
 
         if (verb_is_request(e.verb) && draw_percent(rand, 75))
-            e = draw_answer(rand, &story->org, t, draw_or_zero(rand, 25, 60, 500));
+            e = draw_answer(rand, &story->org, t, draw_or_zero(rand, 25, 40, 350));
         else if (t > from && draw_percent(rand, action_percent))
             e = draw_action(rand, &story->org, t);
         else
@@ -112,7 +117,7 @@ static void draw_policies(struct rand *rand, struct organization *org)
         org->repeats |= draw_percent(rand, 20) ? ONE(team) : 0;
     }
     org->delay[TEAM_ROOT] = draw_between(rand, 150, 250);
-    org->ack_timeout = draw_or_zero(rand, 40, 150, 400);
+    org->ack_timeout = draw_or_zero(rand, 50, 70, 250);
     org->call_after = draw_or_zero(rand, 25, 30, 60);
     org->handoff = 60 * draw_or_zero(rand, 40, 3, 14);
 }
