@@ -2,6 +2,7 @@
  * simulated disk. */
 #include "tests/sim/sim.h"
 
+#include "common/base/mono_origin.h"
 #include "edge/core/edge.h"
 #include "edge/core/node/rows.h"
 #include "global/core/global.h"
@@ -17,7 +18,7 @@
 
 static int64_t mono_at(const struct sim_node *n, int64_t t)
 {
-    return n->mono_offset_ms + t + t * n->drift_ppm / 1000000;
+    return MONO_ORIGIN_MS + n->mono_offset_ms + t + t * n->drift_ppm / 1000000;
 }
 
 struct now node_now(const struct sim *s, const struct sim_node *n)
@@ -28,7 +29,7 @@ struct now node_now(const struct sim *s, const struct sim_node *n)
 
 int64_t node_mono_to_true(const struct sim_node *n, int64_t mono_ms)
 {
-    int64_t t = mono_ms - n->mono_offset_ms;
+    int64_t t = mono_ms - MONO_ORIGIN_MS - n->mono_offset_ms;
 
     t -= t * n->drift_ppm / 1000000;
     while (mono_at(n, t) < mono_ms)

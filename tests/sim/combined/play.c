@@ -6,7 +6,7 @@
 /* Faults begin on the second, and everything else follows after this time. */
 #define AFTER_FAULTS_MS 10
 #define CONGESTION_MAX_MS (20 * MS_PER_S)
-/* The monotonic time at which a node starts after a reboot. */
+/* The uptime at which a node starts after a reboot. */
 #define BOOT_MS (5 * MS_PER_S)
 
 unsigned running(const struct sim *s, unsigned nodes)
