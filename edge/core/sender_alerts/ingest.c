@@ -94,10 +94,12 @@ static struct sender_history history_of(const struct ingest *in, const struct se
         *content = record_content(open, a);
         h.open = content;
         h.labels = content->labels;
+        h.annotations = content->annotations;
         h.wall_ms = max_i64(h.wall_ms, open->wall_ms + 1);
     } else if (last != NULL && in->now.wall_ms - last->ends_wall_ms <
                                    standby_reopen_window_ms(edge_standby(in->e))) {
         h.labels = alert_labels(last, a);
+        h.annotations = alert_annotations(last, a);
     }
     return h;
 }

@@ -175,13 +175,18 @@ bool sender_event_is_new_firing(const struct sender_event *ev, const struct send
     return before_ms > 0 && stated_start_ms(ev, h) > before_ms;
 }
 
+static bool has_higher_severity(struct labels annotations, struct labels before)
+{
+    return severity_rank(labels_get(annotations, STR("sender_severity"))) >
+           severity_rank(labels_get(before, STR("sender_severity")));
+}
+
 bool sender_alert_is_new_firing(struct labels annotations, struct labels before)
 {
     int64_t before_ms = annotation_wall_ms(before, STARTS_ANNOTATION);
 
     return (before_ms > 0 && annotation_wall_ms(annotations, STARTS_ANNOTATION) > before_ms) ||
-           severity_rank(labels_get(annotations, STR("sender_severity"))) >
-               severity_rank(labels_get(before, STR("sender_severity")));
+           has_higher_severity(annotations, before);
 }
 
 bool sender_event_is_outdated(const struct sender_event *ev, const struct alert_strings *open)
@@ -220,10 +225,28 @@ static struct labels with_state(struct labels l, const struct sender_event *ev,
 static struct labels opening_labels(const struct sender_event *ev, const struct sender_config *s,
                                     struct labels earlier, struct arena *a)
 {
-    const struct label kept[] = {{STR("alertname"), labels_get(earlier, STR("alertname"))},
-                                 {STR("refired_at"), labels_get(earlier, STR("refired_at"))}};
+    const struct label kept[] = {
+        {STR("alertname"), labels_get(earlier, STR("alertname"))},
+        {STR("refired_at"), labels_get(earlier, STR("refired_at"))},
+        {STR("severity_rises"), labels_get(earlier, STR("severity_rises"))}};
 
     return overlay(first_labels(ev, s, a), kept, ARRAY_SIZE(kept), a);
+}
+
+/* R10: a higher severity must make a new alert, which no earlier answer covers. If the `severity`
+ * label does not show the rise, another label counts it. */
+static struct alert_strings with_rise(struct alert_strings alert, const struct sender_history *h,
+                                      struct arena *a)
+{
+    uint64_t rises = 0;
+
+    if (!has_higher_severity(alert.annotations, h->annotations) ||
+        !str_eq(labels_get(alert.labels, STR("severity")), labels_get(h->labels, STR("severity"))))
+        return alert;
+    (void)!str_to_u64(labels_get(h->labels, STR("severity_rises")), &rises);
+    alert.labels = labels_with(a, alert.labels, STR("severity_rises"),
+                               arena_fmt(a, "%u", (unsigned)rises + 1));
+    return alert;
 }
 
 struct alert_strings sender_event_apply(const struct sender_event *ev,
@@ -248,12 +271,12 @@ struct alert_strings sender_event_apply(const struct sender_event *ev,
         alert.generator_url = ev->url;
     changed = with_severity(alert, s, sender_event_severity(ev, s), ev->severity, a);
     if (h->open == NULL || (is_update && ev->severity.n > 0))
-        return changed;
+        return with_rise(changed, h, a);
     alert = with_severity(alert, s, labels_get(h->open->labels, STR("severity")),
                           labels_get(h->open->annotations, STR("sender_severity")), a);
     return !is_update &&
                    sender_alert_rank(&changed, h->forward) > sender_alert_rank(&alert, h->forward)
-               ? changed
+               ? with_rise(changed, h, a)
                : alert;
 }
 

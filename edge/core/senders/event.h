@@ -58,14 +58,15 @@ struct alert_strings sender_event_alert(const struct sender_event *ev,
 /* What the edge already knows about an event's key. */
 struct sender_history {
     const struct alert_strings *open; /* the open alert, or NULL */
-    struct labels labels; /* those of the open or recently resolved alert, if there is one */
+    struct labels labels;      /* those of the open or recently resolved alert, if there is one */
+    struct labels annotations; /* those of the same alert */
     const struct matchers *forward; /* NULL if the edge forwards nothing */
     int64_t wall_ms; /* the time of this event, which is later than that of the previous one */
 };
 
 /* Returns the alert after an event. It keeps the labels from its first event, because different
- * labels would open another incident. Only the severity and the configured labels can change, and a
- * repeated trigger never lowers the severity. */
+ * labels would open another incident. Only the severity, the configured labels and the labels that
+ * mark a new firing can change, and a repeated trigger never lowers the severity. */
 struct alert_strings sender_event_apply(const struct sender_event *ev,
                                         const struct sender_config *s,
                                         const struct sender_history *h, struct arena *a);

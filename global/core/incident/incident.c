@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/page_gate.h"
+#include "global/core/incident/severity_level.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
@@ -21,6 +22,7 @@ const char *severity_name(unsigned severity)
 {
     static const char *const names[] = {"none", "info", "warning", "error", "critical"};
 
+    severity %= SEVERITY_RISE;
     return severity < ARRAY_SIZE(names) ? names[severity] : "critical";
 }
 
@@ -89,6 +91,34 @@ unsigned incident_severity(const struct global *g, const struct incident *i)
             break; /* Even with thousands of members, the first one is usually critical. */
     }
     return max;
+}
+
+static int64_t most_rises(const struct incident *i)
+{
+    const struct member *m;
+    int64_t most = 0;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        int64_t rises;
+
+        /* Such senders have incidents of their own, so an evaluator's storm needs no search. */
+        if (!member_is_from_sender(m))
+            break;
+        if (!member_suppressed(m) &&
+            str_to_i64(labels_get(m->s.labels, STR("severity_rises")), &rises))
+            most = max_i64(most, min_i64(rises, UINT16_MAX));
+    }
+    return most;
+}
+
+unsigned incident_severity_level(const struct global *g, const struct incident *i,
+                                 unsigned at_least)
+{
+    int64_t severity = at_least % SEVERITY_RISE;
+
+    if (severity < SEVERITY_CRITICAL)
+        severity = max_i64(severity, incident_severity(g, i));
+    return (unsigned)(severity + SEVERITY_RISE * max_i64(at_least / SEVERITY_RISE, most_rises(i)));
 }
 
 /* Returns whether the site is in the list. Sets *ret to its index, or to the index at which to

@@ -259,6 +259,26 @@ static void test_a_higher_priority_begins_one_new_firing(void **state UNUSED)
     edge_teardown(&d);
 }
 
+static void test_a_label_counts_the_rises_of_the_priority(void **state UNUSED)
+{
+    static const struct {
+        bool reopens;
+        const char *priority, *rises;
+    } events[] = {{false, "P4", ""}, {false, "P3", "1"}, {false, "P4", "1"}, {false, "P3", "1"},
+                  {true, "P3", "1"}, {true, "P2", "2"},  {true, "P3", "2"},  {false, "P2", "3"}};
+    struct driver d;
+
+    edge_setup(&d, AM, SITE_WITH(""));
+    for (size_t i = 0; i < ARRAY_SIZE(events); i++) {
+        if (events[i].reopens)
+            (void)resolve(&d, 1);
+        driver_advance(&d, MS_PER_S);
+        (void)trigger_with(&d, 1, events[i].priority, 1);
+        assert_true(str_eq_c(alert_label(firing(&d, 1), STR("severity_rises")), events[i].rises));
+    }
+    edge_teardown(&d);
+}
+
 static void notify_as_grafana(struct driver *d, const char *state, int start_hour)
 {
     char body[200];
@@ -291,6 +311,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_higher_priority_begins_one_new_firing),
+        cmocka_unit_test(test_a_label_counts_the_rises_of_the_priority),
         cmocka_unit_test(test_a_later_start_after_a_short_gap_begins_a_new_firing),
         cmocka_unit_test(test_an_alert_outlives_restarts_and_its_sender),
         cmocka_unit_test(test_the_response_waits_for_the_commit),
