@@ -86,7 +86,7 @@ static void add_suppression(struct pair *p, enum suppression way, int host)
 }
 
 /* The host fails before or during the story, and may recover and fail again. */
-static void build_suppressed(struct pair *p)
+static void add_suppressed_host(struct pair *p, bool is_on_standby)
 {
     enum suppression way = (enum suppression)draw_between(&p->rand, 0, EDGE_INHIBITION);
     int host = draw_member(&p->rand, alerts_of_sites(&p->plain.org));
@@ -95,6 +95,9 @@ static void build_suppressed(struct pair *p)
     restrict_actions(&p->plain);
     restrict_actions(&p->twin);
     add_suppression(p, way, host);
+    /* R1: the global tier stops believing an inhibition that it received before the partition. */
+    if (is_on_standby && way == EDGE_INHIBITION)
+        e.t = STORY_BEGINS_S;
     if (draw_percent(&p->rand, 40))
         e.t = draw_between(&p->rand, STORY_BEGINS_S, STORY_ENDS_S / 2);
     do {
@@ -104,9 +107,14 @@ static void build_suppressed(struct pair *p)
     } while (draw_percent(&p->rand, e.verb == FIRE ? 80 : 40));
 }
 
+static void build_suppressed(struct pair *p)
+{
+    add_suppressed_host(p, false);
+}
+
 static void build_standby(struct pair *p)
 {
-    build_suppressed(p);
+    add_suppressed_host(p, true);
     add_to_both(
         p, (struct event){
                .t = 50, .verb = CUT, .nodes = ONE(AMS_E1), .others = ONE(G1), .span = RUN_MAX_S});
