@@ -129,6 +129,8 @@ static void fire_again(struct global *g, struct incident *i, const struct member
         ends_record(g, i, &gap, notified || gap_ends_firings(g, i, gap_ms));
     continues |= !notified && m != NULL && m->firing.previous.to_mono_ms == gap.to_mono_ms &&
                  m->s.gap_in_doubt;
+    /* M9: suppressed alerts do not make the incident flap. */
+    continues |= suppressed_were_alone(i);
     if (notified || continues)
         gaps_close(i, gap.to_mono_ms);
     else if (i->activity.n == 0)

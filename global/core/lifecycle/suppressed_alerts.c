@@ -106,6 +106,19 @@ bool suppressed_stays_aside(const struct global *g, const struct incident *i,
     return m->incident != i || member_is_bystander(m) || !incident_has_open_request(i);
 }
 
+bool suppressed_were_alone(const struct incident *i)
+{
+    const struct member *m;
+
+    if (has_concerned_anyone(i))
+        return false;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (!member_is_bystander(m))
+            return false;
+    }
+    return i->members_n > 0;
+}
+
 void suppressed_note_return(const struct global *g, struct member *m)
 {
     if (!member_is_left_out(m) || m->incident->forced)

@@ -25,3 +25,5 @@ void suppressed_note_return(const struct global *g, struct member *m);
 
 /* Reopens the incident or moves its bystanders if that is due, and applies requests to them. */
 void suppressed_review(struct global *g, struct incident *i, struct out *out);
+/* Returns whether the incident has had only bystanders, and no step or answer. */
+bool suppressed_were_alone(const struct incident *i);
