@@ -60,7 +60,7 @@ static void restore_activity(const struct global *g, struct incident *i)
         gaps_close(i, i->resolved_mono_ms);
     i->refired_mono_ms =
         i->ends.at_wall_ms > 0 ? past_wall_to_mono(g, i->ends.at_wall_ms) : node_now(g).mono_ms;
-    i->unnamed_since_mono_ms = i->system == NULL ? node_now(g).mono_ms : 0;
+    i->unnamed_since_mono_ms = i->system == NULL && !i->resolved ? node_now(g).mono_ms : 0;
 }
 
 /* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
