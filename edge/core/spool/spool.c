@@ -364,7 +364,8 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
         .chain = {.gap_ms = SPOOL_NO_GAP, .new_firing = c->firing && c->new_firing},
         .end = {.wall_ms = now.wall_ms,
                 .mono_ms = now.mono_ms,
-                .in_doubt = !c->firing && c->in_doubt},
+                .in_doubt = !c->firing && c->in_doubt,
+                .expired = strcmp(c->reason, "timeout") == 0},
         .flood = flood_key_of(labels_get(c->labels, STR("team")),
                               labels_get(c->labels, STR("alertname")))};
     struct buf tail CLEARED = BUF_EMPTY;
@@ -496,7 +497,8 @@ uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct no
     fields.was.epoch = fields.was.seq = 0;
     fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
     fields.transitions++;
-    fields.end = (struct spool_end){.wall_ms = now.wall_ms, .mono_ms = now.mono_ms};
+    fields.end = (struct spool_end){
+        .wall_ms = now.wall_ms, .mono_ms = now.mono_ms, .expired = strcmp(reason, "timeout") == 0};
     remember_resolve(s, &fields, out);
     kept_row_set_reason(&fields, reason);
     return append(s, &fields, kept_row_tail(older), older, now, out);

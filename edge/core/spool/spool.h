@@ -54,11 +54,12 @@ struct spool_chain {
     int64_t unbroken_starts_wall_ms;
 };
 
-/* When an episode resolved. If a certain resolve has ended a doubt, this is the time of the certain
+/* When an episode resolved. If the last replica has ended a doubt, this is the time of its
  * resolve. */
 struct spool_end {
     int64_t wall_ms, mono_ms;
     bool in_doubt;
+    bool expired; /* The sender did not resolve the alert. This is not stored. */
 };
 
 /* The last episode of a resolved alert. */
