@@ -17,7 +17,6 @@
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/effects.h"
-#include "global/core/paging/pages.h"
 #include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
 #include "global/core/sites/reported_alerts.h"
@@ -501,10 +500,8 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
         return false;
     (void)ends_apply_to_acks(i);
     ack_coverage_review(g, i);
-    if (incident_acked(i)) {
+    if (incident_acked(i))
         facts_answers_end_run(&i->facts);
-        pages_drop(g, i, "acked", out);
-    }
     incident_changed(g, i);
     return true;
 }
