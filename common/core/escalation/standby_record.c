@@ -24,10 +24,20 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct standby_record, "ack_at_ms", ack.at_wall_ms, .optional = true),
     JSON_FIELD(struct standby_record, "ack_timeout_ms", ack.timeout_ms, .optional = true),
     JSON_FIELD(struct standby_record, "ack_snoozed", ack.snoozed, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_only_extends", ack.only_extends, .optional = true),
     JSON_FIELD(struct standby_record, "ack_stream", ack.stream, .optional = true),
     JSON_FIELD(struct standby_record, "ack_epoch", ack.epoch, .optional = true),
     JSON_FIELD(struct standby_record, "ack_seq", ack.seq, .optional = true),
     JSON_FIELD(struct standby_record, "covered_at_ms", covered_wall_ms, .optional = true),
+};
+
+static const struct json_field snooze_fields[] = {
+    JSON_FIELD(struct standby_ack, "id", id),
+    JSON_FIELD(struct standby_ack, "by", by),
+    JSON_FIELD(struct standby_ack, "by_user", by_user, .optional = true),
+    JSON_FIELD(struct standby_ack, "comment", comment, .optional = true),
+    JSON_FIELD(struct standby_ack, "for_ms", timeout_ms),
+    JSON_FIELD(struct standby_ack, "only_extends", only_extends, .optional = true),
 };
 
 static const struct json_field paged_fields[] = {
@@ -53,6 +63,17 @@ static int read_age(struct json_object *o, const char *key, struct now now, int6
         *wall_ms = now.wall_ms - ago_ms;
     *wall_ms = standby_clamp_time(*wall_ms);
     return r;
+}
+
+static void read_plain_ack(struct json_object *o, struct standby_ack *a)
+{
+    int64_t timeout_ms = -1;
+
+    if (json_get_i64(o, "ack_plain_ms", &timeout_ms, NULL) < 0 || timeout_ms < 0)
+        return;
+    a->legacy_snooze_ms = clamp_i64(a->timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
+    a->timeout_ms = timeout_ms;
+    a->snoozed = false;
 }
 
 static bool is_for_edges_only(const struct json_field *f)
@@ -86,6 +107,7 @@ int standby_record_read(struct json_object *o, enum standby_reader reader, struc
     if (read_age(o, "step_ago_ms", now, &r.step_wall_ms, err) < 0 ||
         read_age(o, "ack_ago_ms", now, &r.ack.at_wall_ms, err) < 0)
         return -EINVAL;
+    read_plain_ack(o, &r.ack);
     if (at_edge) {
         if (json_get_str(o, "title", &title, err) < 0 ||
             read_age(o, "covered_ago_ms", now, &r.covered_wall_ms, err) < 0)
@@ -103,7 +125,14 @@ int standby_record_read(struct json_object *o, enum standby_reader reader, struc
 
 void standby_record_write(struct json_writer *w, const struct standby_record *r, struct str title)
 {
-    JSON_PUT_FIELDS(w, fields, r);
+    struct standby_record sent = *r;
+
+    if (r->ack.legacy_snooze_ms > 0) {
+        sent.ack.snoozed = true;
+        sent.ack.timeout_ms = r->ack.legacy_snooze_ms;
+        json_put_i64(w, "ack_plain_ms", r->ack.timeout_ms);
+    }
+    JSON_PUT_FIELDS(w, fields, &sent);
     json_put_str(w, "title", str_sub(title, 0, TITLE_MAX));
 }
 
@@ -128,6 +157,32 @@ int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
             return a->generation > b->generation ? 1 : -1;
     }
     return a->steps > b->steps ? 1 : a->steps < b->steps ? -1 : 0;
+}
+
+bool standby_snooze_read(struct json_object *o, const struct standby_ack *newest,
+                         struct standby_ack *ret)
+{
+    struct standby_ack a = {.snoozed = true};
+    int64_t before_ms = 0;
+
+    if (!json_object_is_type(o, json_type_object) ||
+        JSON_GET_FIELDS(o, snooze_fields, &a, NULL) < 0)
+        return false;
+    if (json_get_i64(o, "before_ms", &before_ms, NULL) < 0 || a.id[0] == '\0' || a.timeout_ms <= 0)
+        return false;
+    a.timeout_ms = min_i64(a.timeout_ms, STANDBY_TIMEOUT_MAX_MS);
+    a.at_wall_ms =
+        standby_clamp_time(newest->at_wall_ms - clamp_i64(before_ms, 0, STANDBY_TIMEOUT_MAX_MS));
+    memcpy(a.stream, newest->stream, sizeof(a.stream));
+    a.epoch = newest->epoch;
+    *ret = a;
+    return true;
+}
+
+void standby_snooze_write(struct json_writer *w, const struct standby_ack *a, int64_t before_ms)
+{
+    JSON_PUT_FIELDS(w, snooze_fields, a);
+    json_put_i64(w, "before_ms", before_ms);
 }
 
 bool standby_sent_page_read(struct json_object *o, struct standby_sent_page *ret)

@@ -6,7 +6,7 @@
  * and at least one step, acknowledgement or note. Released versions read and write this encoding,
  * so a missing member is read as zero and an unknown one is ignored.
  *
- * The lists `covered`, `notes` and `pages` are not part of the struct, because they are
+ * The lists `covered`, `snoozes`, `notes` and `pages` are not part of the struct, because they are
  * merged separately. */
 #pragma once
 
@@ -16,6 +16,7 @@
 
 #define STANDBY_COMMENT_MAX 200
 #define STANDBY_ALERT_SET_MAX 200 /* Further alerts may be paged as if they were new. */
+#define STANDBY_SNOOZES_MAX 16 /* Earlier snoozes that a record keeps beside its newest answer. */
 #define STANDBY_DELAY_MAX_MS (7 * MS_PER_DAY)
 #define STANDBY_TIMEOUT_MAX_MS (3650 * MS_PER_DAY) /* Keeps sums of times from overflowing. */
 /* Time within which all edges of a site are expected to learn of an alert or of each other's steps.
@@ -32,6 +33,10 @@ struct standby_ack {
     int64_t at_wall_ms;
     int64_t timeout_ms; /* Counted from at_wall_ms. 0 if it never times out. */
     bool snoozed;       /* timeout_ms is the end of a snooze (snooze.h), not an ack_timeout. */
+    bool only_extends;  /* The answer does not shorten or replace the earlier snoozes (M3). */
+    /* If not 0, a release that ignores the earlier snoozes reads this plain acknowledgement as a
+     * snooze of this duration, so that it still pages when they end. */
+    int64_t legacy_snooze_ms;
     /* Stream position of the edge that accepted the acknowledgement. The acknowledgement covers the
      * alerts that this stream had reported up to row `seq` in `epoch`. */
     char stream[37];
@@ -109,6 +114,13 @@ void standby_record_write_ages(struct json_writer *w, const struct standby_recor
  */
 int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
                      const struct standby_record *b, int64_t b_mono_ms);
+
+/* Reads and writes the members of an element of a record's `snoozes` list, apart from its alerts.
+ * Its time is relative to the record's acknowledgement. Reading returns false if it is malformed.
+ */
+bool standby_snooze_read(struct json_object *o, const struct standby_ack *newest,
+                         struct standby_ack *ret);
+void standby_snooze_write(struct json_writer *w, const struct standby_ack *a, int64_t before_ms);
 
 /* Parses one element of a record's `pages` list. Returns false if it is malformed or has no ID. */
 bool standby_sent_page_read(struct json_object *o, struct standby_sent_page *ret);

@@ -148,34 +148,92 @@ static void apply_sender_ack(const struct review *v, struct standby_incident *i,
 
 /* R6: the end of a snooze also ends the earlier answers to its firings. */
 static bool is_replaced_by_snooze(const struct review *v, const struct standby_incident *i,
-                                  const struct standby_firing *f, const struct ack_list *acks)
+                                  const struct standby_firing *f,
+                                  const struct standby_verdict *global)
 {
-    return i->r.ack.snoozed && (f->covered || f->lapsed) &&
-           ack_list_find(acks, str_from(i->r.ack.id)) == NULL &&
+    const struct ack_list *acks = global->acks;
+
+    if (!i->r.ack.snoozed || (i->r.ack.only_extends && global->snooze != NULL))
+        return false;
+    return (f->covered || f->lapsed) && ack_list_find(acks, str_from(i->r.ack.id)) == NULL &&
            standby_global_mono(v->s->global_state, ack_list_last(acks)->at_wall_ms) <
                i->ack_mono_ms;
 }
 
-/* R6: each global incident's answers end separately. If several incidents share a standby ID, an
- * answer therefore only holds its own alerts, and does not become a fact of the standby incident.
- */
-static bool apply_separate_answer(const struct review *v, struct standby_incident *i,
-                                  const struct standby_firing *f, struct candidate *c)
+/* Holds the alert for an answer that is not among the facts. Returns false if that has ended. */
+static bool hold_answered(const struct review *v, struct standby_incident *i, struct candidate *c,
+                          const struct standby_separate_answer *a)
 {
-    struct standby_separate_answer a = {.exists = true,
-                                        .is_snooze = ack_list_snooze(c->global.acks) != NULL,
-                                        .ends_mono_ms = c->global.expires_mono_ms};
+    if (!hold(v, c, a->ends_mono_ms))
+        return false;
+    c->global.incident = STR_EMPTY;
+    if (!i->seen.separate.exists || a->ends_mono_ms < i->seen.separate.ends_mono_ms)
+        i->seen.separate = *a;
+    return true;
+}
 
+/* M3: the end of a separate answer pages for its firing, even if the record's answer has named it.
+ */
+static void end_separate_answer(struct standby_incident *i, struct standby_firing *f,
+                                int64_t ended_ms)
+{
+    if (i->ack_mono_ms >= ended_ms)
+        return;
+    standby_firing_lapse(i, f);
+    f->lapsed = f->returned = true;
+    f->joined_mono_ms = max_i64(f->joined_mono_ms, ended_ms);
+}
+
+static bool apply_earlier_snooze(const struct review *v, struct standby_incident *i,
+                                 struct standby_firing *f, struct candidate *c)
+{
+    const struct standby_earlier_snooze *snooze = standby_snoozes_find(i, f->fp);
+    struct standby_separate_answer a = {.exists = true, .is_snooze = true};
+
+    if (snooze == NULL)
+        return false;
+    a.ends_mono_ms = snooze->ends_mono_ms;
+    memcpy(a.by, snooze->ack.by, sizeof(a.by));
+    c->global.ack = NULL;
+    if (hold_answered(v, i, c, &a))
+        return true;
+    if (ack_list_snooze(&i->facts.acks) == NULL) /* Otherwise a later snooze has extended it. */
+        end_separate_answer(i, f, a.ends_mono_ms);
+    return false;
+}
+
+/* M3, R6: the facts' answers all end together. A global answer stays out of them if another global
+ * incident has the same standby ID, or if other alerts have a different snooze. */
+static bool has_separate_answer(const struct review *v, const struct candidate *c)
+{
+    if (c->global.ack == NULL)
+        return false;
+    return standby_global_summary(v->e, c->id).is_shared ||
+           c->global.snooze != ack_list_snooze(c->global.acks);
+}
+
+static bool apply_separate_answer(const struct review *v, struct standby_incident *i,
+                                  struct standby_firing *f, struct candidate *c)
+{
+    struct standby_separate_answer a = {.exists = true};
+
+    if (!has_separate_answer(v, c))
+        return false;
+    a.is_snooze = c->global.snooze != NULL;
+    a.ends_mono_ms = c->global.expires_mono_ms;
     str_copy(a.by, sizeof(a.by), str_from(c->global.ack->user));
     if (c->global.returned_mono_ms != TIME_NEVER && !a.is_snooze)
         a.ends_mono_ms = min_i64(a.ends_mono_ms, c->global.returned_mono_ms + v->s->reopen_ms);
     c->global.ack = NULL;
-    if (is_replaced_by_snooze(v, i, f, c->global.acks) || !hold(v, c, a.ends_mono_ms))
+    if (is_replaced_by_snooze(v, i, f, &c->global))
         return false;
-    c->global.incident = STR_EMPTY;
-    if (!i->seen.separate.exists || a.ends_mono_ms < i->seen.separate.ends_mono_ms)
-        i->seen.separate = a;
-    return true;
+    if (hold_answered(v, i, c, &a))
+        return true;
+    /* An answer that the global tier lacks renews a timeout, but only a snooze extends a snooze. */
+    if (ack_list_find(c->global.acks, str_from(i->r.ack.id)) != NULL ||
+        (a.is_snooze && !i->r.ack.snoozed))
+        end_separate_answer(i, f, a.ends_mono_ms);
+    return false;
 }
 
 static enum standby_standing review_standing(const struct review *v, struct standby_incident *i,
@@ -218,9 +276,8 @@ static void add_alert(const struct review *v, struct standby_incident *i, struct
         c->global.ack = NULL;
     if (v->s->on && alert_label(c->alert, STR("dedup_key")).n > 0)
         apply_sender_ack(v, i, c);
-    f->covered_separately = v->s->on && c->global.ack != NULL &&
-                            standby_global_summary(v->e, c->id).is_shared &&
-                            apply_separate_answer(v, i, f, c);
+    f->covered_separately =
+        v->s->on && (apply_earlier_snooze(v, i, f, c) || apply_separate_answer(v, i, f, c));
     if (v->s->on)
         (void)hold(v, c,
                    c->global.due_mono_ms == TIME_NEVER ? TIME_NEVER : c->global.held_until_mono_ms);

@@ -75,3 +75,20 @@ bool standby_alert_set_merge(struct standby_alert_set *l, struct json_object *o,
     }
     return changed;
 }
+
+static int fp_cmp(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) -
+           (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+void standby_fingerprints_sort(struct standby_fingerprints *l)
+{
+    if (l->n > 0)
+        qsort(l->v, l->n, sizeof(*l->v), fp_cmp);
+}
+
+bool standby_fingerprints_have(const struct standby_fingerprints *sorted, uint64_t fp)
+{
+    return sorted->n > 0 && bsearch(&fp, sorted->v, sorted->n, sizeof(fp), fp_cmp) != NULL;
+}

@@ -32,3 +32,11 @@ void standby_alert_set_write(struct json_writer *w, const char *key,
 /* Adds the firing IDs in the JSON array `key` of `o` to the set. Returns whether any were added. */
 bool standby_alert_set_merge(struct standby_alert_set *l, struct json_object *o, const char *key,
                              struct now now);
+
+struct standby_fingerprints {
+    uint64_t *v;
+    size_t n, cap;
+};
+
+void standby_fingerprints_sort(struct standby_fingerprints *l);
+bool standby_fingerprints_have(const struct standby_fingerprints *sorted, uint64_t fp);

@@ -32,6 +32,7 @@ static void add_fact(struct standby_incident *i, const struct ack *from, int64_t
                     .comment = from->comment,
                     .at_wall_ms = mono_ms,
                     .snooze_ms = from->snooze_ms,
+                    .only_extends = from->only_extends,
                     .gaps = i->facts.ends.notified,
                     .lap = i->r.steps > 0 && i->step_mono_ms >= mono_ms ? 0 : i->facts.at.lap};
 
@@ -49,6 +50,11 @@ void standby_answer_record(const struct edge *e, struct standby_incident *i,
                     .snooze_ms = ack->snoozed ? ack->timeout_ms : 0};
     const struct ack *snooze;
 
+    /* The earlier snoozes continue outside the facts (earlier_snoozes.h). */
+    VEC_EACH (&i->facts.acks, const struct ack, earlier) {
+        if (ack->only_extends && earlier->snooze_ms > 0 && strcmp(earlier->id, ack->id) != 0)
+            facts_end_answer(&i->facts, earlier);
+    }
     i->r.ack = *ack;
     i->ack_mono_ms = mono_of(ack->at_wall_ms, now);
     memcpy(a.id, ack->id, sizeof(a.id));
@@ -143,19 +149,63 @@ static void summarize(const struct edge *e, struct standby_incident *i, struct n
     }
 }
 
+/* M9: an answer without a message covers suppressed firings only if the incident has no others. */
+static bool is_in_answer(const struct edge *e, const struct standby_incident *i,
+                         const struct standby_firing *f, const struct firing_set *named)
+{
+    struct firing firing = standby_firing_identity(e, f);
+
+    if (f->ended)
+        return false;
+    if (named != NULL)
+        return firing_set_has(named, &firing);
+    return !f->suppressed || (i->firing.n == 0 && standby_is_shown_as_open(i));
+}
+
+/* M3: an answer to further firings leaves the earlier snoozes alone. Any other snooze replaces
+ * them. */
+static void review_snoozes(const struct edge *e, struct standby_incident *i,
+                           struct standby_ack *ack, const struct firing_set *named, struct now now)
+{
+    const struct ack *snooze = ack_list_snooze(&i->facts.acks);
+    bool adds_firing = false;
+
+    STANDBY_EACH_FIRING (i, f) {
+        if (ack->snoozed ? standby_firing_is_unanswered(f) : !f->covered)
+            adds_firing |= is_in_answer(e, i, f, named);
+    }
+    if (adds_firing && snooze != NULL)
+        standby_snoozes_keep(i, snooze, now);
+    standby_snoozes_drop(i, ack->snoozed && !adds_firing ? TIME_NEVER : now.mono_ms);
+    ack->only_extends = adds_firing && (snooze != NULL || i->seen.separate.exists);
+}
+
+/* Makes the record's answer refer to the earlier snoozes. */
+static void describe_snoozes(struct standby_incident *i)
+{
+    int64_t ends_ms = TIME_NEVER;
+
+    if (i->snoozes.n == 0)
+        return;
+    VEC_EACH (&i->snoozes, const struct standby_earlier_snooze, s)
+        ends_ms = min_i64(ends_ms, s->ends_mono_ms);
+    i->r.ack.only_extends = true;
+    if (!i->r.ack.snoozed)
+        i->r.ack.legacy_snooze_ms = ends_ms - i->ack_mono_ms;
+}
+
 void standby_answer_accept(const struct edge *e, struct standby_incident *i,
                            struct standby_ack *ack, const struct standby_message_ref *message,
                            struct now now)
 {
     const struct message_fact *named = message != NULL ? standby_message_find(i, *message) : NULL;
 
+    review_snoozes(e, i, ack, named != NULL ? &named->firings : NULL, now);
     record_own(e, i, ack, now);
+    describe_snoozes(i);
     if (message == NULL) {
-        /* M9: the answer covers suppressed firings only if the incident has no others. */
-        bool is_suppressed = i->firing.n == 0 && standby_is_shown_as_open(i);
-
         STANDBY_EACH_FIRING (i, f)
-            f->covered |= !f->ended && (!f->suppressed || is_suppressed);
+            f->covered |= is_in_answer(e, i, f, NULL);
         /* The edge may know the firings only from a peer's page. */
         if (i->seen.involved == 0 && i->facts.messages.n > 0)
             named = &i->facts.messages.v[i->facts.messages.n - 1];
@@ -172,18 +222,6 @@ void standby_answer_accept(const struct edge *e, struct standby_incident *i,
 
 /* ---- matching the reports of the edges ---- */
 
-static int fp_cmp(const void *a, const void *b)
-{
-    return (*(const uint64_t *)a > *(const uint64_t *)b) -
-           (*(const uint64_t *)a < *(const uint64_t *)b);
-}
-
-static bool is_covered_at_peer(const struct standby_incident *i, uint64_t fp)
-{
-    return i->covered_at_peers.n > 0 &&
-           bsearch(&fp, i->covered_at_peers.v, i->covered_at_peers.n, sizeof(fp), fp_cmp) != NULL;
-}
-
 /* A sender may use a startsAt again, so a firing that arrives long after the answer is new. A peer
  * may have missed a resolve, so its list covers no firing that began after the answer, unless the
  * startsAt is the same. */
@@ -199,7 +237,8 @@ static bool is_answered(const struct edge *e, struct standby_incident *i,
         return true;
     return (firing_set_has(&i->answered, &firing) &&
             f->since_mono_ms <= i->ack_mono_ms + STANDBY_ALERT_RESEND_MS) ||
-           (is_covered_at_peer(i, f->fp) && f->since_mono_ms <= i->ack_mono_ms) ||
+           (standby_fingerprints_have(&i->covered_at_peers, f->fp) &&
+            f->since_mono_ms <= i->ack_mono_ms) ||
            (a != NULL && firing.last_starts_wall_ms != 0 &&
             standby_alert_set_has(&i->covered, a, f->since_mono_ms));
 }
@@ -270,7 +309,7 @@ bool standby_ack_merge(struct standby_incident *i, const struct json_view *recor
     }
     if (i->covered_at_peers.n == before)
         return false;
-    qsort(i->covered_at_peers.v, i->covered_at_peers.n, sizeof(uint64_t), fp_cmp);
+    standby_fingerprints_sort(&i->covered_at_peers);
     return true;
 }
 
@@ -321,6 +360,7 @@ void standby_answers_uncover(struct standby_incident *i)
 void standby_ack_clear(struct standby_incident *i)
 {
     i->r.ack = (struct standby_ack){0};
+    standby_snoozes_drop(i, TIME_NEVER);
     i->r.covered_wall_ms = 0;
     i->ack_mono_ms = i->covered_mono_ms = STANDBY_LONG_AGO;
     i->covered.n = i->refired.n = 0;

@@ -32,10 +32,12 @@ struct standby_firing {
 
     bool suppressed, bystander;   /* See suppression.h. A resolved alert keeps its last values. */
     int64_t unsuppressed_wall_ms; /* When the last suppression ended, or 0. */
-    int64_t joined_mono_ms; /* When the alert stopped being a bystander, or STANDBY_LONG_AGO. */
+    /* When the alert stopped being a bystander or its separate answer ended, or STANDBY_LONG_AGO.
+     */
+    int64_t joined_mono_ms;
 
     bool covered;            /* An answer that is in effect covers the firing. */
-    bool covered_separately; /* At the last review, only its own global incident had the answer. */
+    bool covered_separately; /* At the last review, an answer outside the facts held it. */
     bool returned;           /* Since the answer, the alert has had a gap that was not in doubt. */
     bool lapsed; /* The answer has stopped covering the alert, and never covers it again. */
     UT_hash_handle hh;

@@ -467,7 +467,7 @@ static bool covers(const struct standby_global_state *k, const struct snapshot_i
     bool is_listed = ack_lists_alert(a, firing_alert_id(k->site, row->fp));
     bool is_earlier = row->first_seen_mono_ms <= standby_global_mono(k, a->at_wall_ms);
 
-    if (!a->bounded || (is_listed && ack_list_snooze(&i->shared.acks) != NULL) ||
+    if (!a->bounded || (is_listed && a->snooze_ms > 0) ||
         has_episode_since(k, &a->firings, row, row->episode))
         return true;
     if (a->firings.omits_wall_ms != 0) /* M9: an earlier alert may have been left out. */
@@ -483,6 +483,30 @@ static bool covers(const struct standby_global_state *k, const struct snapshot_i
     return is_listed || (is_earlier && !i->lists_coverage);
 }
 
+/* M3: returns the snooze of an answered alert, or NULL. If only a hint shows that the alert is
+ * answered, all answers count. */
+static const struct ack *find_snooze(const struct standby_global_state *k,
+                                     const struct snapshot_incident *i, const struct spool_row *row)
+{
+    uint64_t acks = 0;
+
+    if (!ack_list_has_snooze(&i->shared.acks))
+        return NULL;
+    VEC_EACH (&i->shared.acks, const struct ack, a) {
+        if (!a->revoked && (covers(k, i, a, row) ||
+                            has_episode_since(k, &a->firings, row, row->chain.first_episode)))
+            acks |= ack_bit(&i->shared.acks, a);
+    }
+    return ack_list_snooze_of(&i->shared.acks, acks != 0 ? acks : ACKS_ALL);
+}
+
+/* M1: a gap of the incident ends the answers of the firings that are not snoozed. */
+static bool has_lost_answers(const struct standby_global_state *k,
+                             const struct snapshot_incident *i, const struct spool_row *row)
+{
+    return i->acks_end_mono_ms <= i->received_mono_ms && find_snooze(k, i, row) == NULL;
+}
+
 /* Returns the newest answer that covers the episode, or NULL. */
 static const struct ack *find_covering_ack(const struct standby_global_state *k,
                                            const struct snapshot_incident *i,
@@ -495,7 +519,7 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
         hint != NULL && hint->covered && row->first_seen_mono_ms <= hint->received_mono_ms;
     const struct ack *newest = NULL;
 
-    if (i->acks_end_mono_ms <= i->received_mono_ms) /* M1: the answers have already ended. */
+    if (has_lost_answers(k, i, row))
         return NULL;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
         if (!a->revoked && (is_covered || covers(k, i, a, row)) &&
@@ -580,6 +604,16 @@ bool standby_global_has_incident(const struct standby *s, const char *id, struct
     return false;
 }
 
+bool standby_global_has_ack(const struct standby *s, const char *id, struct str ack)
+{
+    for (const struct snapshot_key *key = keys_of(s->global_state, id); key != NULL;
+         key = key->next) {
+        if (ack_list_find(&key->incident->shared.acks, ack) != NULL)
+            return true;
+    }
+    return false;
+}
+
 bool standby_global_ack_is_revoked(const struct standby *s, const char *id, struct str ack,
                                    int64_t given_mono_ms)
 {
@@ -616,9 +650,9 @@ static void find_forced(const struct standby_global_state *k, const struct alert
 }
 
 static void set_answer(const struct edge *e, const struct snapshot_incident *i, const struct ack *a,
-                       struct standby_verdict *v)
+                       const struct spool_row *row, struct standby_verdict *v)
 {
-    const struct ack *snooze = ack_list_snooze(&i->shared.acks);
+    const struct ack *snooze = find_snooze(edge_standby(e)->global_state, i, row);
     const struct ack *last = snooze != NULL ? snooze : ack_list_last(&i->shared.acks);
     int64_t ms =
         snooze != NULL ? min_i64(snooze->snooze_ms, STANDBY_TIMEOUT_MAX_MS) : i->ack_timeout_ms;
@@ -627,9 +661,10 @@ static void set_answer(const struct edge *e, const struct snapshot_incident *i, 
         ms > 0 ? standby_global_mono(edge_standby(e)->global_state, last->at_wall_ms) + ms
                : TIME_NEVER;
     v->ack = a;
+    v->snooze = snooze;
     v->acks = &i->shared.acks;
     v->ack_timeout_ms = max_i64(i->ack_timeout_ms, 0);
-    v->returned_mono_ms = i->acks_end_mono_ms != TIME_NEVER
+    v->returned_mono_ms = snooze == NULL && i->acks_end_mono_ms != TIME_NEVER
                               ? i->acks_end_mono_ms - edge_standby(e)->reopen_ms
                               : TIME_NEVER;
 }
@@ -666,7 +701,7 @@ static void find_known(const struct edge *e, const char *id, const struct alert 
         v->incident = a == NULL || !is_open ? i->id : v->incident;
         is_open |= a == NULL;
         if (a != NULL) {
-            set_answer(e, i, a, v);
+            set_answer(e, i, a, row, v);
         } else if (i->shared.at.step >= 0) {
             v->is_paged = true;
             due_ms = min_i64(due_ms, is_unpaged_new_alert(k, i, row) ? row->first_seen_mono_ms
@@ -713,13 +748,13 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
         HASH_FIND(hh, k->incidents, gap->incident->id.p, gap->incident->id.n, i);
         i = i == NULL ? gap->incident : i;
     }
-    if (i == NULL || i->shared.forced || i->acks_end_mono_ms <= i->received_mono_ms)
+    if (i == NULL || i->shared.forced || has_lost_answers(k, i, row))
         return;
     /* M9: the incident has resolved during this episode, so the alert was not in a gap. */
     if (i->left_suppressed && row->first_seen_mono_ms < i->received_mono_ms &&
         may_have_been_suppressed(row))
         return;
-    first = ack_list_snooze(&i->shared.acks) != NULL || i->shared.ends.notified > 0
+    first = find_snooze(k, i, row) != NULL || i->shared.ends.notified > 0
                 ? row->chain.first_episode
                 : row->chain.unbroken_episode;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
@@ -729,7 +764,7 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
             !(is_listed ? uplink_row_is_delivered(edge_uplink(e), first)
                         : has_episode_since(k, &a->firings, row, first)))
             continue;
-        set_answer(e, i, a, v);
+        set_answer(e, i, a, row, v);
         if (!has_episode_since(k, &a->firings, row, row->chain.steady_episode))
             v->returned_mono_ms = row->chain.steady_mono_ms;
     }

@@ -32,8 +32,9 @@ struct standby_verdict {
     const struct ack
         *ack; /* The answer that covers it. If NULL, the remaining members are unused. */
     const struct ack_list *acks; /* All answers of the same incident. */
+    const struct ack *snooze;    /* The snooze that determines the end for this firing, or NULL. */
     int64_t ack_timeout_ms;
-    int64_t expires_mono_ms;  /* When these answers time out, or TIME_NEVER. */
+    int64_t expires_mono_ms;  /* When its answers time out, or TIME_NEVER. */
     int64_t returned_mono_ms; /* When a gap after the answer ended, or TIME_NEVER. */
 };
 
@@ -60,6 +61,7 @@ struct standby_global_summary {
 struct standby_global_summary standby_global_summary(const struct edge *e, const char *id);
 /* Returns whether `incident` is an open global incident that has alerts with the standby ID. */
 bool standby_global_has_incident(const struct standby *s, const char *id, struct str incident);
+bool standby_global_has_ack(const struct standby *s, const char *id, struct str ack);
 /* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
 bool standby_global_ack_is_revoked(const struct standby *s, const char *id, struct str ack,
                                    int64_t given_mono_ms);

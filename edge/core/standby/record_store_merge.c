@@ -72,6 +72,7 @@ static void write_record(struct json_writer *w, const struct standby_incident *i
     standby_record_write(w, &i->r, str_from(i->title));
     if (i->r.ack.id[0] != '\0')
         standby_alert_set_write(w, "covered", &i->covered);
+    standby_snoozes_write(w, i);
     standby_notes_write(w, &i->notes);
     digest_records_write(w, &i->digests);
 }
@@ -249,6 +250,8 @@ static bool merge_facts(struct standby *s, struct standby_incident *i, struct js
         return false;
     if (is_stored)
         standby_firings_restore(i, record, now);
+    if (is_current && !knew_ack)
+        standby_snoozes_read(i, o);
     if (ack->id[0] != '\0' && (!has_ended || is_current)) {
         changed = standby_alert_set_merge(&i->covered, o, "covered", now);
         if (standby_ack_merge(i, record, is_current && !knew_ack) || changed) {

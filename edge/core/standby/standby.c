@@ -153,6 +153,8 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     facts_clear(&i->facts);
     firing_set_clear(&i->answered);
     VEC_CLEAR(&i->covered_at_peers);
+    standby_snoozes_drop(i, TIME_NEVER);
+    VEC_CLEAR(&i->snoozes);
     VEC_CLEAR(&i->notes);
     VEC_CLEAR(&i->covered);
     VEC_CLEAR(&i->refired);
@@ -217,6 +219,8 @@ static void resume(const struct edge *e, struct standby_incident *i, struct now 
 
     if (standby_global_summary(e, i->r.id).is_shared)
         standby_answers_separate(i);
+    if (standby_global_has_ack(edge_standby(e), i->r.id, str_from(i->r.ack.id)))
+        standby_snoozes_drop(i, TIME_NEVER);
     if (i->r.steps > 0 && stepped_ms > i->step_mono_ms)
         standby_begin_generation(i, stepped_ms, now);
     facts_forget_ended_answers(&i->facts);

@@ -11,6 +11,7 @@
 #include "edge/core/config/config.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/earlier_snoozes.h"
 #include "edge/core/standby/firings.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
@@ -65,7 +66,7 @@ struct standby_observation {
     bool has_global_incident;
     bool due_before_lapse; /* A page was due while a global node may still have had paging duty. */
     bool acked_by_sender;
-    /* Of the global incidents' answers that are not among the facts, the one that ends first. */
+    /* Of the answers that are not among the facts, the one that ends first. */
     struct standby_separate_answer {
         bool exists, is_snooze;
         char by[sizeof(((struct standby_ack *)0)->by)];
@@ -85,9 +86,10 @@ struct standby_observation {
                                   .steady_mono_ms = TIME_NEVER, \
                                   .due_mono_ms = TIME_NEVER})
 
-struct standby_fingerprints {
-    uint64_t *v;
-    size_t n, cap;
+struct standby_earlier_snooze {
+    struct standby_ack ack;
+    int64_t ends_mono_ms;
+    struct standby_fingerprints alerts; /* Sorted. */
 };
 
 struct standby_incident {
@@ -131,6 +133,10 @@ struct standby_incident {
      * covered_mono_ms. */
     bool covers_by_time;
     struct firing_set answered; /* The firings of the message that r.ack answered. */
+    struct {
+        struct standby_earlier_snooze *v;
+        size_t n, cap;
+    } snoozes; /* See earlier_snoozes.h. */
     /* Sorted fingerprints that peers have listed since the last review. */
     struct standby_fingerprints covered_at_peers;
     /* The firing IDs under which any edge of the site knows the covered firings. */

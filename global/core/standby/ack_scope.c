@@ -108,6 +108,7 @@ static const char *objection(const struct global *g, const struct member *m,
         return "this user does not exist at the global tier";
     if (is_member(g, team, user, a))
         return NULL;
+    d = standby_report_of(m); /* An earlier snooze has the teams of the whole report. */
     if (d->teams_version != members_version(g))
         count_teams(g, m->stream->site, NULL);
     if (d->teams_version != members_version(g)) /* The listed firings have not arrived yet. */

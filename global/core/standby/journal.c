@@ -95,6 +95,46 @@ static void keep_ids(struct firing_ids *ids, struct json_object *o, const char *
     }
 }
 
+static void clear_snoozes(struct standby_report *d)
+{
+    VEC_EACH (&d->snoozes, struct standby_report, snooze)
+        VEC_CLEAR(&snooze->covered);
+    VEC_CLEAR(&d->snoozes);
+}
+
+static struct standby_report *find_or_add_snooze(struct standby_report *d,
+                                                 const struct standby_ack *ack)
+{
+    struct standby_report *added;
+
+    VEC_EACH (&d->snoozes, struct standby_report, snooze) {
+        if (strcmp(snooze->r.ack.id, ack->id) == 0)
+            return snooze;
+    }
+    if (d->snoozes.n == STANDBY_SNOOZES_MAX)
+        return NULL;
+    added = VEC_PUSH(&d->snoozes);
+    *added = (struct standby_report){
+        .r = d->r, .ack_mono_ms = d->ack_mono_ms - (d->r.ack.at_wall_ms - ack->at_wall_ms)};
+    added->r.ack = *ack;
+    return added;
+}
+
+static void keep_snoozes(struct standby_report *d, struct json_object *o)
+{
+    struct json_object *list = NULL;
+
+    (void)!json_get_array(o, "snoozes", &list, NULL);
+    JSON_EACH (list, it) {
+        struct standby_ack ack;
+        struct standby_report *snooze =
+            standby_snooze_read(it.o, &d->r.ack, &ack) ? find_or_add_snooze(d, &ack) : NULL;
+
+        if (snooze != NULL)
+            keep_ids(&snooze->covered, it.o, "covered");
+    }
+}
+
 /* The edges do not list an episode that begins after standby. It continues a listed firing unless
  * the resolved notification was due in its gap (M1), which the incident knows once it has the
  * acknowledgement. A snooze also covers the alert's next firing (M3). */
@@ -157,7 +197,11 @@ static void add_report(struct global *g, const struct stream *s,
     struct standby_report *d = standby_report_find(site, report->r.id);
 
     if (d != NULL) {
+        const struct standby_ack before = d->r.ack;
+
         merge(d, report);
+        if (strcmp(before.id, d->r.ack.id) != 0)
+            clear_snoozes(d);
     } else {
         /* At the limit, discard all reports of the site, even though steps may then be repeated. */
         if (HASH_COUNT(site->standby) >= REPORTS_MAX)
@@ -169,6 +213,8 @@ static void add_report(struct global *g, const struct stream *s,
     (void)standby_notes_merge(&d->notes, o);
     keep_ids(&d->covered, o, "covered");
     keep_ids(&d->refired, o, "refired");
+    if (strcmp(report->r.ack.id, d->r.ack.id) == 0)
+        keep_snoozes(d, o);
     keep_pages(g, s, d, o);
 }
 
@@ -198,6 +244,7 @@ void standby_reports_clear(struct site *site)
         VEC_CLEAR(&d->covered);
         VEC_CLEAR(&d->refired);
         VEC_CLEAR(&d->pages);
+        clear_snoozes(d);
         free(d);
     }
 }

@@ -32,6 +32,12 @@ struct standby_report {
         size_t n, cap;
     } covered;                 /* The acknowledged alerts. Empty if the edges did not list them. */
     struct firing_ids refired; /* Later firings to which the acknowledgement still applied. */
+    /* The snoozes that the acknowledgement has left alone (M3). Each is a report without notes,
+     * pages or snoozes. */
+    struct {
+        struct standby_report *v;
+        size_t n, cap;
+    } snoozes;
     struct standby_notes notes;
     struct {
         struct standby_reported_page *v;

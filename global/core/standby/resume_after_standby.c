@@ -225,23 +225,28 @@ static const struct standby_report *cached_report(struct report_cache *c, const 
     return c->report;
 }
 
-/* Revokes an acknowledgement that had already ended when the edge reported it. The end of the
- * current snooze also ends the incident's other acknowledgements. */
+static bool has_other_ack(const struct incident *i, const struct ack *a)
+{
+    VEC_EACH (&i->acks, const struct ack, other) {
+        if (other != a && !other->revoked)
+            return true;
+    }
+    return false;
+}
+
+/* Revokes an acknowledgement that had already ended when the edge reported it. */
 static void revoke_ended_ack(struct global *g, struct incident *i, const struct ack *a,
                              struct out *out)
 {
-    static const char snooze_ended[] = "the snooze ended while the site was on standby";
-
-    if (a == ack_current_snooze(i)) {
-        incident_revoke_acks(g, i, STR(SNOOZE_ACTOR), snooze_ended, out);
-    } else {
-        facts_end_answer(&i->facts, a);
-        incident_add_entry_once(
-            g, i, out, "unacknowledged", a->snooze_ms > 0 ? STR(SNOOZE_ACTOR) : STR("ack_timeout"),
-            a->snooze_ms > 0 ? str_from(snooze_ended)
-                             : STR("the acknowledgement timed out while the site was on standby"),
-            str_from(a->id));
-    }
+    /* M3: the reconciler ends a snooze together with the other answers to its firings. */
+    if (a->snooze_ms > 0 && has_other_ack(i, a))
+        return;
+    facts_end_answer(&i->facts, a);
+    incident_add_entry_once(
+        g, i, out, "unacknowledged", a->snooze_ms > 0 ? STR(SNOOZE_ACTOR) : STR("ack_timeout"),
+        a->snooze_ms > 0 ? STR("the snooze ended while the site was on standby")
+                         : STR("the acknowledgement timed out while the site was on standby"),
+        str_from(a->id));
     if (!incident_has_ack(i) && i->at.step >= 0)
         incident_restart_run(g, i, STR_EMPTY);
 }
@@ -266,12 +271,18 @@ static uint64_t covered_cursor(const struct incident *i, const struct standby_re
  * acknowledgement outlasts the snooze if the user who snoozed is removed. */
 static bool is_own_snooze(const struct incident *i, const struct standby_ack *a)
 {
-    const struct ack *snooze = ack_current_snooze(i);
+    int64_t ends_ms =
+        standby_clamp_time(a->at_wall_ms) + clamp_i64(a->timeout_ms, 0, SNOOZE_MAX_MS);
 
-    return a->snoozed &&
-           (snooze == NULL || llabs(standby_clamp_time(snooze->at_wall_ms) + snooze->snooze_ms -
-                                    standby_clamp_time(a->at_wall_ms) -
-                                    clamp_i64(a->timeout_ms, 0, SNOOZE_MAX_MS)) > MS_PER_S);
+    /* Beside earlier snoozes, the same end does not show that the firings are the same. */
+    if (!a->snoozed || a->only_extends)
+        return a->snoozed;
+    VEC_EACH (&i->acks, const struct ack, other) {
+        if (!other->revoked && other->snooze_ms > 0 &&
+            llabs(standby_clamp_time(other->at_wall_ms) + other->snooze_ms - ends_ms) <= MS_PER_S)
+            return false;
+    }
+    return true;
 }
 
 /* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
@@ -288,6 +299,7 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
 
     answer.snooze_ms =
         is_own_snooze(i, &d->r.ack) ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
+    answer.only_extends = answer.snooze_ms > 0 && d->r.ack.only_extends;
     answer.bounded = answer.lists_episodes = true;
     answer.gaps = i->ends.notified;
     /* M6: a run for new alerts continues if it has not included the answered firing. */
@@ -472,6 +484,17 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
+static bool apply_answer(struct global *g, struct incident *i, const struct member *m,
+                         const struct standby_report *d, struct out *out)
+{
+    if (!fired_before_ack(g, m, d) || is_outdated(m) || may_be_for_previous(g, i, m, d))
+        return false;
+    if (!standby_ack_awaits_backlog(g, m, d, out_arena(out)))
+        return cover_member(g, i, m, d, out);
+    m->stream->site->acks_await_backlog = true;
+    return false;
+}
+
 static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
     struct report_cache cache = {0};
@@ -484,12 +507,11 @@ static bool apply_reports(struct global *g, struct incident *i, struct out *out)
         if (d == NULL)
             continue;
         standby_timeline_add_notes(g, i, m, d, out);
-        if (!fired_before_ack(g, m, d) || is_outdated(m) || may_be_for_previous(g, i, m, d))
-            continue;
-        if (standby_ack_awaits_backlog(g, m, d, out_arena(out)))
-            m->stream->site->acks_await_backlog = true;
-        else
-            changed |= cover_member(g, i, m, d, out);
+        changed |= apply_answer(g, i, m, d, out);
+        VEC_EACH (&d->snoozes, const struct standby_report, snooze) {
+            if (snooze->covered.n > 0)
+                changed |= apply_answer(g, i, m, snooze, out);
+        }
     }
     return changed;
 }

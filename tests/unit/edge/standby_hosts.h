@@ -94,3 +94,14 @@ static UNUSED void assert_followups(struct world *w, int64_t within_ms, const ch
     assert_string_equal(w->followups, want);
     w->followups[0] = '\0';
 }
+
+static UNUSED int64_t wall_ms(const struct world *w)
+{
+    return cluster_net_node(w->net, 0)->now.wall_ms;
+}
+
+static UNUSED void assert_first_page_at(struct world *w, int64_t at_ms)
+{
+    assert_paged(w, at_ms - wall_ms(w) - MS_PER_S, "");
+    assert_paged(w, 20 * MS_PER_S, "sms@0 ");
+}

@@ -5,11 +5,6 @@
 
 #define SILENCE_MS (20 * MS_PER_MIN)
 
-static int64_t wall_ms(const struct world *w)
-{
-    return cluster_net_node(w->net, 0)->now.wall_ms;
-}
-
 static void fire_hosts(struct world *w, const char *prefix, size_t n, bool firing)
 {
     char name[64];
@@ -29,12 +24,6 @@ static int64_t fire_silenced_hosts(struct world *w, size_t n)
     fire_hosts(w, "quiet", n, true);
     assert_paged(w, 5 * MS_PER_S, "");
     return ends_ms;
-}
-
-static void assert_first_page_at(struct world *w, int64_t at_ms)
-{
-    assert_paged(w, at_ms - wall_ms(w) - MS_PER_S, "");
-    assert_paged(w, 20 * MS_PER_S, "sms@0 ");
 }
 
 static const char *list(struct world *w, size_t edge)

@@ -1,0 +1,116 @@
+/* Tests that the answers and pages for one host do not hide another host on standby (M2 to M4). */
+#include "tests/unit/edge/standby_hosts.h"
+
+#include "edge/core/spool/spool_query.h"
+
+#define FOR(duration) "{\"duration\":\"" duration "\"}"
+
+/* Checks that the first step is paged at that time, and that the page leads with the host. */
+static void assert_host_pages_at(struct world *w, const char *host, int64_t at_ms)
+{
+    static const char label[] = "\"instance\":\"";
+
+    assert_first_page_at(w, at_ms);
+    assert_memory_equal(strstr(w->last_body, label) + strlen(label), host, strlen(host));
+}
+
+static void a_snooze_belongs_to_its_own_host(void **state UNUSED)
+{
+    static const struct {
+        const char *federation, *verb, *body;
+        int64_t second_ms; /* When the second host pages again, or 0. */
+    } cases[] = {
+        {FEDERATION LINKED "  ack_timeout: 3m\n", "ack", "", 3 * MS_PER_MIN},
+        {FEDERATION LINKED, "snooze", FOR("2m"), 2 * MS_PER_MIN},
+        {FEDERATION LINKED, "ack", "", 0},
+    };
+
+    for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
+        int64_t snoozed_ms, answered_ms;
+        struct world w;
+
+        start_standby(&w, cases[n / 2].federation);
+        fire(&w, HOST("a"), true);
+        assert_paged(&w, 3 * MS_PER_S, "sms@0 ");
+        snoozed_ms = wall_ms(&w);
+        act(&w, "snooze", FOR("15m"));
+        run(&w, 10 * MS_PER_S);
+        fire(&w, HOST("b"), true);
+        assert_paged(&w, 3 * MS_PER_S, "sms@0 ");
+        answered_ms = wall_ms(&w);
+        act(&w, cases[n / 2].verb, cases[n / 2].body);
+        if (n % 2 == 1)
+            restart_all(&w);
+        if (cases[n / 2].second_ms > 0) {
+            assert_host_pages_at(&w, "b", answered_ms + cases[n / 2].second_ms);
+            assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
+            fire(&w, HOST("b"), false);
+        }
+        assert_host_pages_at(&w, "a", snoozed_ms + 15 * MS_PER_MIN);
+        teardown(&w);
+    }
+}
+
+static void a_later_snooze_extends_or_deliberately_shortens_a_snooze(void **state UNUSED)
+{
+    for (int shortens = 0; shortens <= 1; shortens++) {
+        char key[KEY_MAX];
+        struct world w;
+
+        page_first_host(&w, key);
+        act(&w, "snooze", FOR("5m"));
+        run(&w, 10 * MS_PER_S);
+        fire(&w, HOST("b"), true);
+        assert_paged(&w, 3 * MS_PER_S, "sms@0 ");
+        act(&w, "snooze", FOR("10m"));
+        if (shortens)
+            act(&w, "snooze", FOR("1m"));
+        fire(&w, HOST("b"), false);
+        assert_host_pages_at(&w, "a", wall_ms(&w) + (shortens ? 1 : 10) * MS_PER_MIN);
+        teardown(&w);
+    }
+}
+
+static void global_answers_end_separately_for_each_host(void **state UNUSED)
+{
+    static const char *const second[] = {"", ",\"snooze_ms\":120000,\"only_extends\":true"};
+
+    for (size_t n = 0; n < ARRAY_SIZE(second); n++) {
+        const char *stream;
+        char mirror[500];
+        struct world w;
+        int64_t at_ms;
+
+        setup(&w, 1, FEDERATION LINKED);
+        fire(&w, HOST("a"), true);
+        fire(&w, HOST("b"), true);
+        run(&w, 2 * MS_PER_S);
+        at_ms = wall_ms(&w);
+        stream =
+            spool_stream(uplink_spool(edge_uplink(edge_of(cluster_net_node(w.net, 0)->engine)))).p;
+        (void)snprintf(
+            mirror, sizeof(mirror),
+            ",\"next_ms\":-1,\"ack_timeout_ms\":180000,\"acks\":["
+            "{\"id\":\"a1\",\"at_ms\":%ld,\"known\":{\"%s\":[1,1]},\"snooze_ms\":600000},"
+            "{\"id\":\"a2\",\"at_ms\":%ld,\"known\":{\"%s\":[1,2]}%s}]%s",
+            at_ms, stream, at_ms, stream, second[n], standby_member());
+        send_mirror(&w, mirror);
+        run(&w, 3 * MS_PER_S);
+        set_partitioned(&w, true);
+        assert_host_pages_at(&w, "b", at_ms + (n == 0 ? 3 : 2) * MS_PER_MIN);
+        fire(&w, HOST("b"), false);
+        assert_host_pages_at(&w, "a", at_ms + 10 * MS_PER_MIN);
+        teardown(&w);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_snooze_belongs_to_its_own_host),
+        cmocka_unit_test(a_later_snooze_extends_or_deliberately_shortens_a_snooze),
+        cmocka_unit_test(global_answers_end_separately_for_each_host),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
