@@ -5,6 +5,7 @@
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/sender_ack.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/node/node.h"
@@ -82,7 +83,8 @@ static bool is_deferred(const struct review *v, struct standby_incident *i,
 {
     f->deferred &= i->resolved_mono_ms == 0 ||
                    reopen_within_window(i->resolved_mono_ms, v->s->reopen_ms, v->now);
-    f->deferred |= standby_alert_set_has(&i->deferred, c->alert, c->row->first_seen_mono_ms);
+    f->deferred |= standby_alert_set_has(&i->deferred, standby_alert_firing_id(v->e, c->alert),
+                                         c->row->first_seen_mono_ms);
     return f->deferred;
 }
 
@@ -93,7 +95,7 @@ static void add_pageable(const struct review *v, struct standby_incident *i,
     int64_t due_ms = max_i64(c->global.due_mono_ms, v->now.mono_ms);
 
     if (is_paged)
-        standby_defer(v->s, i, c->alert, due_ms, v->now);
+        standby_defer(v->s, i, standby_alert_firing_id(v->e, c->alert), due_ms, v->now);
     if (is_deferred(v, i, f, c) && !is_paged)
         due_ms = max_i64(due_ms, i->deferred_until_mono_ms);
     /* Pages lead with these alerts, so the last alert changes places with an answered one. */
@@ -106,8 +108,8 @@ static void add_pageable(const struct review *v, struct standby_incident *i,
         max_i64(c->global.due_mono_ms, c->global.held_until_mono_ms) < v->s->lapsed_mono_ms;
     /* An alert that reached this edge late may have been paged through another edge. */
     i->seen.due_before_lapse |=
-        !c->global.is_paged &&
-        c->alert->starts_wall_ms < v->now.wall_ms - (v->now.mono_ms - last_contact_mono(v));
+        !c->global.is_paged && paging_starts_wall_ms(v->e, c->alert) <
+                                   v->now.wall_ms - (v->now.mono_ms - last_contact_mono(v));
 }
 
 /* A held alert counts as suppressed until its hold ends. Returns whether it is held. */
@@ -362,7 +364,7 @@ static void review_overflow_alert(const struct alert *a, int64_t since_mono_ms, 
         .episode = episode,
         .suppressed = cause,
         .first_seen_mono_ms = since_mono_ms,
-        .starts_wall_ms = a->starts_wall_ms,
+        .starts_wall_ms = paging_starts_wall_ms(v->e, a),
         .chain = {.steady_episode = episode, .steady_mono_ms = since_mono_ms}};
 
     v->n += PARSING_WEIGHT;
@@ -516,7 +518,7 @@ static void review_missed_episode(const struct review *v, struct standby_inciden
                                                    .fp = f->fp,
                                                    .episode = last->episode,
                                                    .first_seen_mono_ms = last->first_seen_mono_ms,
-                                                   .starts_wall_ms = a->starts_wall_ms,
+                                                   .starts_wall_ms = paging_starts_wall_ms(v->e, a),
                                                    .chain = last->chain},
                                STANDBY_UNSUPPRESSED, v->now);
     i->seen.oldest_mono_ms = f->since_mono_ms;

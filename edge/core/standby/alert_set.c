@@ -1,7 +1,6 @@
 #include "edge/core/standby/alert_set.h"
 
 #include "common/base/vec.h"
-#include "common/core/alerts/alert_table.h"
 #include "edge/core/standby/standby_internal.h"
 
 static struct standby_alert_entry *find(const struct standby_alert_set *l, uint64_t id)
@@ -33,11 +32,9 @@ bool standby_alert_set_remove(struct standby_alert_set *l, uint64_t firing_id)
 
 /* A sender may reuse the start time when an alert fires again, which gives the same firing ID. Each
  * entry is therefore bound to the first firing that matches it, and does not match later ones. */
-bool standby_alert_set_has(struct standby_alert_set *l, const struct alert *a,
-                           int64_t since_mono_ms)
+bool standby_alert_set_has(struct standby_alert_set *l, uint64_t firing_id, int64_t since_mono_ms)
 {
-    struct standby_alert_entry *n =
-        l->n > 0 ? find(l, standby_firing_id(a->fp, a->starts_wall_ms)) : NULL;
+    struct standby_alert_entry *n = l->n > 0 ? find(l, firing_id) : NULL;
 
     if (n == NULL)
         return false;

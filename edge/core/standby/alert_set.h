@@ -6,7 +6,6 @@
 
 #include "common/base/now.h"
 
-struct alert;
 struct json_object;
 struct json_writer;
 
@@ -25,8 +24,7 @@ bool standby_alert_set_add(struct standby_alert_set *l, uint64_t firing_id, stru
 bool standby_alert_set_remove(struct standby_alert_set *l, uint64_t firing_id);
 /* Returns whether the alert's current firing is in the set. since_mono_ms is when this edge first
  * saw that firing. */
-bool standby_alert_set_has(struct standby_alert_set *l, const struct alert *a,
-                           int64_t since_mono_ms);
+bool standby_alert_set_has(struct standby_alert_set *l, uint64_t firing_id, int64_t since_mono_ms);
 void standby_alert_set_write(struct json_writer *w, const char *key,
                              const struct standby_alert_set *l);
 /* Adds the firing IDs in the JSON array `key` of `o` to the set. Returns whether any were added. */

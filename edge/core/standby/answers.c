@@ -240,7 +240,7 @@ static bool is_answered(const struct edge *e, struct standby_incident *i,
            (standby_fingerprints_have(&i->covered_at_peers, f->fp) &&
             f->since_mono_ms <= i->ack_mono_ms) ||
            (a != NULL && firing.last_starts_wall_ms != 0 &&
-            standby_alert_set_has(&i->covered, a, f->since_mono_ms));
+            standby_alert_set_has(&i->covered, standby_alert_firing_id(e, a), f->since_mono_ms));
 }
 
 void standby_ack_review_firing(const struct edge *e, struct standby_incident *i,
@@ -256,9 +256,9 @@ void standby_ack_review_firing(const struct edge *e, struct standby_incident *i,
             i->firings_changed |= standby_alert_set_remove(&i->covered, firing_id(f));
     } else if (!f->returned) {
         i->seen.coverage_grew |= standby_alert_set_add(&i->covered, firing_id(f), now);
-        if (a != NULL && a->starts_wall_ms != f->last_starts_wall_ms)
-            i->seen.coverage_grew |= standby_alert_set_add(
-                &i->covered, standby_firing_id(a->fp, a->starts_wall_ms), now);
+        if (a != NULL && standby_alert_firing_id(e, a) != firing_id(f))
+            i->seen.coverage_grew |=
+                standby_alert_set_add(&i->covered, standby_alert_firing_id(e, a), now);
     }
 }
 

@@ -1,8 +1,10 @@
 #include "edge/core/standby/firings.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stale_state.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/standby_internal.h"
@@ -185,6 +187,11 @@ void standby_firings_review_gaps(const struct edge *e, struct standby_incident *
 }
 
 /* ---- matching ---- */
+
+uint64_t standby_alert_firing_id(const struct edge *e, const struct alert *a)
+{
+    return standby_firing_id(a->fp, paging_starts_wall_ms(e, a));
+}
 
 static int64_t unless_reused(const struct standby_firing *f, int64_t starts_wall_ms)
 {

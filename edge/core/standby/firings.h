@@ -10,6 +10,7 @@
 #include "common/core/escalation/firing_set.h"
 #include "edge/core/standby/suppression.h"
 
+struct alert;
 struct edge;
 struct spool_row;
 struct standby_incident;
@@ -65,6 +66,8 @@ void standby_firings_review_gaps(const struct edge *e, struct standby_incident *
 void standby_firing_lapse(struct standby_incident *i, struct standby_firing *f);
 void standby_firings_clear(struct standby_incident *i);
 
+/* Returns the firing ID for the alert's latest startsAt. */
+uint64_t standby_alert_firing_id(const struct edge *e, const struct alert *a);
 struct firing standby_firing_identity(const struct edge *e, const struct standby_firing *f);
 /* Returns whether the set lists an earlier firing of the alert, but not this one. */
 bool standby_firing_is_later(const struct edge *e, const struct standby_firing *f,

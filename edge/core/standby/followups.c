@@ -4,6 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/followups_internal.h"
@@ -165,7 +166,7 @@ void tracked_page_add_alerts(const struct edge *e, struct followup_message *p)
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
-            p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, a->starts_wall_ms);
+            p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, paging_starts_wall_ms(e, a));
         if (a != NULL && p->alerts_n < FOLLOWUP_ALERTS_MAX)
             p->alerts[p->alerts_n++] = *fp;
     }

@@ -27,7 +27,7 @@ static size_t notice_alerts(const struct edge *e, const struct followup_message 
         const struct alert *from = find_listed(e, p, p->alerts[k]);
 
         if (from != NULL)
-            v[n++] = standby_notice_alert(from, a);
+            v[n++] = standby_notice_alert(e, from, a);
     }
     for (size_t k = 0; k < n && p->r.forced_wall_ms != 0; k++) {
         if (!v[k].resolved)

@@ -5,6 +5,7 @@
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/facts/shared_incident_json.h"
 #include "common/core/escalation/stale_state.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/config/config.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -81,6 +82,7 @@ struct standby_global_state {
     bool has_legacy_mirror;
     size_t mirrors_n;
     uint64_t mirrors_seen; /* The value of uplink_mirrors_received for this snapshot. */
+    const struct edge *e;
     const struct spool *spool;
     struct str site;
     struct now now;
@@ -383,6 +385,7 @@ size_t standby_global_state_rebuild(struct edge *e, struct now now)
     edge_standby(e)->global_state = k;
     k->mirrors_seen = uplink_mirrors_received(edge_uplink(e));
     k->spool = uplink_spool(edge_uplink(e));
+    k->e = e;
     k->now = now;
     k->ahead_ms = ahead_ms(e, now);
     k->a = arena_new(0);
@@ -400,8 +403,7 @@ static const struct snapshot_alert *find_firing(const struct standby_global_stat
 {
     const struct snapshot_alert *a = find_alert(k, alert->fp);
 
-    return a != NULL && a->firing_id == standby_firing_id(alert->fp, alert->starts_wall_ms) ? a
-                                                                                            : NULL;
+    return a != NULL && a->firing_id == standby_alert_firing_id(k->e, alert) ? a : NULL;
 }
 
 /* Returns whether the global tier has received this firing from another edge. If so, it backdates
@@ -638,7 +640,7 @@ static void find_forced(const struct standby_global_state *k, const struct alert
                         const struct spool_row *row, struct standby_verdict *v)
 {
     const struct snapshot_alert *listed = find_alert(k, a->fp);
-    uint64_t firing_id = standby_site_firing_id(k->site, a->fp, a->starts_wall_ms);
+    uint64_t firing_id = standby_site_firing_id(k->site, a->fp, paging_starts_wall_ms(k->e, a));
     const struct snapshot_forced *f;
 
     HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);

@@ -1,7 +1,6 @@
 #include "edge/core/standby/page_deferrals.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/alerts/alert_table.h"
 #include "edge/core/standby/standby_internal.h"
 
 #include <stdlib.h>
@@ -17,7 +16,7 @@ static bool set_until(struct standby_incident *i, int64_t until_mono_ms)
     return true;
 }
 
-void standby_defer(struct standby *s, struct standby_incident *i, const struct alert *a,
+void standby_defer(struct standby *s, struct standby_incident *i, uint64_t firing_id,
                    int64_t due_mono_ms, struct now now)
 {
     bool changed;
@@ -25,8 +24,7 @@ void standby_defer(struct standby *s, struct standby_incident *i, const struct a
     if (due_mono_ms <= now.mono_ms)
         return;
     changed = set_until(i, min_i64(due_mono_ms, now.mono_ms + STANDBY_DELAY_MAX_MS));
-    if (!standby_alert_set_add(&i->deferred, standby_firing_id(a->fp, a->starts_wall_ms), now) &&
-        !changed)
+    if (!standby_alert_set_add(&i->deferred, firing_id, now) && !changed)
         return;
     i->deferral_sends = 0;
     s->gossip_pending = true;

@@ -8,14 +8,13 @@
 
 #include "common/base/now.h"
 
-struct alert;
 struct json_object;
 struct json_writer;
 struct standby;
 struct standby_incident;
 
 /* Defers pages for the alert until due_mono_ms, and queues the deferral to be sent to the peers. */
-void standby_defer(struct standby *s, struct standby_incident *i, const struct alert *a,
+void standby_defer(struct standby *s, struct standby_incident *i, uint64_t firing_id,
                    int64_t due_mono_ms, struct now now);
 /* Writes the deferrals that still have to be sent to peers as the array `held`. Returns their
  * number, or one more than the limit per message if some did not fit. */

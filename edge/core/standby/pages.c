@@ -6,6 +6,7 @@
 #include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/notify/digest.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/decision.h"
 #include "edge/core/standby/followups.h"
@@ -205,16 +206,17 @@ void standby_page_all(struct edge *e, struct standby_incident *i, const char *du
 
 /* ---- page content ---- */
 
-struct notice_alert standby_notice_alert(const struct alert *from, struct arena *a)
+struct notice_alert standby_notice_alert(const struct edge *e, const struct alert *from,
+                                         struct arena *a)
 {
-    return (struct notice_alert){.labels = labels_copy(a, alert_labels(from, a)),
-                                 .annotations = labels_copy(a, alert_annotations(from, a)),
-                                 .starts_wall_ms = from->starts_wall_ms,
-                                 .ends_wall_ms = alert_fires_for_paging(from) ? WALL_ABSENT
-                                                                              : from->ends_wall_ms,
-                                 .resolved = !alert_fires_for_paging(from),
-                                 .generator_url = arena_str(a, alert_generator_url(from, a)),
-                                 .fp = from->fp};
+    return (struct notice_alert){
+        .labels = labels_copy(a, alert_labels(from, a)),
+        .annotations = labels_copy(a, alert_annotations(from, a)),
+        .starts_wall_ms = paging_starts_wall_ms(e, from),
+        .ends_wall_ms = alert_fires_for_paging(from) ? WALL_ABSENT : paging_ends_wall_ms(e, from),
+        .resolved = !alert_fires_for_paging(from),
+        .generator_url = arena_str(a, alert_generator_url(from, a)),
+        .fp = from->fp};
 }
 
 struct notice *standby_notice(const struct edge *e, const char *id, struct notice_page *page,
@@ -252,7 +254,7 @@ static size_t notice_alerts(const struct edge *e, const struct standby_incident 
         if (n == ALERTS_MAX)
             (*ret_left_out)++;
         else
-            v[n++] = standby_notice_alert(alert, a);
+            v[n++] = standby_notice_alert(e, alert, a);
     }
     return n;
 }
@@ -269,7 +271,7 @@ static void add_suppressed(const struct edge *e, const struct standby_incident *
 
         if (alert == NULL || !alert_fires_for_paging(alert))
             continue;
-        v[n->suppressed_n] = standby_notice_alert(alert, a);
+        v[n->suppressed_n] = standby_notice_alert(e, alert, a);
         v[n->suppressed_n++].suppressed = true;
     }
 }
@@ -284,7 +286,7 @@ static int64_t opened_wall_ms(const struct edge *e, const struct standby_inciden
         const struct alert *alert = alerts_find(edge_alerts(e), *fp);
 
         if (alert != NULL && alert_fires_for_paging(alert))
-            first = min_i64(first, alert->starts_wall_ms);
+            first = min_i64(first, paging_starts_wall_ms(e, alert));
     }
     return first != INT64_MAX ? first : i->r.step_wall_ms;
 }

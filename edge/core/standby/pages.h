@@ -34,7 +34,8 @@ bool standby_receiver_has_page(const struct standby_incident *i, const char *rec
 enum digest_group standby_digest_group(const struct edge_config *c, struct str receiver,
                                        const struct receiver_integration *to);
 /* These functions build the parts that pages and follow-ups share. `id` is a standby ID. */
-struct notice_alert standby_notice_alert(const struct alert *from, struct arena *a);
+struct notice_alert standby_notice_alert(const struct edge *e, const struct alert *from,
+                                         struct arena *a);
 struct notice *standby_notice(const struct edge *e, const char *id, struct notice_page *page,
                               const struct notice_alert *v, size_t n, struct arena *a);
 /* Returns the value that distinguishes an alert's incident from others with the same title. */

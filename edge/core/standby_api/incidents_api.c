@@ -7,6 +7,7 @@
 #include "common/core/api/incident_query.h"
 #include "common/core/api/response.h"
 #include "common/core/escalation/snooze.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
@@ -223,7 +224,7 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
-            opened_wall_ms = min_i64(opened_wall_ms, a->starts_wall_ms);
+            opened_wall_ms = min_i64(opened_wall_ms, paging_starts_wall_ms(e, a));
     }
     json_open_object(w);
     JSON_PUT(w, KV("id", standby_display_id(i)), KV("state", standby_incident_state(i)),
@@ -359,7 +360,7 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
         json_open_object(w);
         JSON_PUT(w, KV("site", edge_config(e)->federation->site), KV("state", STR("firing")),
                  KV("suppressed", edge_suppress_cause(e, m, STR_EMPTY, now, a)),
-                 KV_TIME("starts_at", m->starts_wall_ms));
+                 KV_TIME("starts_at", paging_starts_wall_ms(e, m)));
         labels_put_json(w, "labels", alert_labels(m, a));
         labels_put_json(w, "annotations", alert_annotations(m, a));
         if (has_covered(i))
