@@ -98,6 +98,8 @@ static void add_pageable(const struct review *v, struct standby_incident *i,
         standby_defer(v->s, i, standby_alert_firing_id(v->e, c->alert), due_ms, v->now);
     if (is_deferred(v, i, f, c) && !is_paged)
         due_ms = max_i64(due_ms, i->deferred_until_mono_ms);
+    facts_note_new_firing(&i->facts,
+                          v->now.wall_ms - (v->now.mono_ms - standby_firing_counts_since(f)));
     /* Pages lead with these alerts, so the last alert changes places with an answered one. */
     i->firing.v[i->firing.n - 1] = i->firing.v[i->seen.pageable];
     i->firing.v[i->seen.pageable++] = f->fp;

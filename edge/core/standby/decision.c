@@ -37,11 +37,6 @@ static bool sent_page_is(const void *context, const struct sent_page *p, enum se
     return trait == SENT_PAGE_WANTS_RESOLVED && standby_page_wants_resolved(of->e, p);
 }
 
-static bool acker_is_on_call(const void *context UNUSED)
-{
-    return false;
-}
-
 static unsigned severity(const void *context UNUSED, unsigned at_least)
 {
     return at_least;
@@ -57,7 +52,6 @@ static const struct decide_lookups lookups = {
     .target_is = target_is,
     .user_is = user_is,
     .sent_page_is = sent_page_is,
-    .acker_is_on_call = acker_is_on_call,
     .severity = severity,
     .is_confirmed = is_confirmed,
 };
@@ -77,6 +71,7 @@ const struct decide_input *standby_input(struct standby_input *ret, const struct
         .firings = {.is_resolved = i->facts.resolved,
                     .is_suppressed = i->seen.involved > 0 && !i->seen.has_unsuppressed,
                     .are_all_new = i->is_paused,
+                    .only_unnamed = i->only_unnamed,
                     .resumed_ms = i->is_paused ? i->pageable_mono_ms : 0,
                     .gap_ended_ms = i->reopened_mono_ms,
                     .reopened_ms = i->reopened_mono_ms},
@@ -101,13 +96,16 @@ struct decision standby_decision(const struct edge *e, const struct standby_inci
                                  struct now now)
 {
     struct standby_input of;
-    struct decision d = {
-        .next.due_mono_ms = NOT_DUE, .answers_expire_ms = NOT_DUE, .answers_outlived_ms = NOT_DUE};
+    struct decision d = {.next.due_mono_ms = NOT_DUE,
+                         .answers_expire_ms = NOT_DUE,
+                         .answers_outlived_ms = NOT_DUE,
+                         .unnamed_page_ms = NOT_DUE};
 
     if (edge_config(e)->federation->standby.steps_n > 0)
         d = decide(standby_input(&of, e, i, now));
     /* R4: standby waits for the global tier's next step, unless an answer has ended since. */
     if (i->restart_mono_ms < edge_standby(e)->begun_mono_ms)
         d.next.due_mono_ms = max_i64(d.next.due_mono_ms, i->ready_mono_ms);
+    d.unnamed_page_ms = max_i64(d.unnamed_page_ms, i->ready_mono_ms);
     return d;
 }

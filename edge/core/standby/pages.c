@@ -25,6 +25,7 @@ struct standby_page {
     struct standby_incident *incident;
     const struct receiver *receiver; /* Borrowed from outgoing.config. */
     uint64_t step;                   /* The value of standby_record.steps for the page's step. */
+    unsigned extra;                  /* The number of an extra page to the first step, or 0. */
     bool was_held;                   /* The page has had to wait for a digest or a rate limit. */
     struct now sent_at;              /* When the page was last sent. */
     bool has_fired_again;            /* The page follows a resolved notification. */
@@ -55,7 +56,7 @@ static void record_try(struct standby_page *p, struct now now)
 
     p->sent_at = now;
     /* The record omits a short wait, and all edges must count the delay from the same time. */
-    if (m != NULL)
+    if (m != NULL && p->extra == 0)
         facts_page_tried(m, after_ms > STANDBY_PROPAGATION_MS ? after_ms : 0);
 }
 
@@ -70,7 +71,7 @@ static void record_outcome(const struct standby_page *p, enum page_failure failu
             other->receiver == p->receiver)
             return;
     }
-    if (m != NULL)
+    if (m != NULL && p->extra == 0)
         facts_page_finished(m, failure);
 }
 
@@ -204,6 +205,21 @@ void standby_page_all(struct edge *e, struct standby_incident *i, const char *du
     }
 }
 
+void standby_page_first_step(struct edge *e, struct standby_incident *i,
+                             const char *duplicate_cause, struct now now, struct out *out)
+{
+    const struct standby_step *step = &edge_config(e)->federation->standby.steps[0];
+
+    for (size_t k = 0; k < step->notify_n; k++) {
+        for (size_t n = 0; n < step->notify[k]->n; n++) {
+            struct standby_page *p = make_page(e, edge_standby(e), i, step->notify[k], n, now, out);
+
+            p->extra = i->facts.new_alerts.rounds;
+            p->outgoing.duplicate_cause = duplicate_cause;
+        }
+    }
+}
+
 /* ---- page content ---- */
 
 struct notice_alert standby_notice_alert(const struct edge *e, const struct alert *from,
@@ -300,8 +316,8 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     struct str *site = ARENA_NEW(a, struct str);
     struct str id = arena_str(a, str_from(standby_display_id(p->incident)));
-    struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s", STR_ARG(id), r->generation, p->step,
-                                p->outgoing.attempt.entry.p);
+    struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s%.0u", STR_ARG(id), r->generation, p->step,
+                                p->outgoing.attempt.entry.p, p->extra);
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
     *site = arena_str(a, edge_config(e)->federation->site);

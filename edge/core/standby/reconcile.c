@@ -12,6 +12,7 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/standby_internal.h"
+#include "edge/core/standby/unnamed_firings.h"
 #include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink.h"
 
@@ -88,8 +89,10 @@ static void record(struct standby_incident *i, const struct new_facts *facts, st
 {
     VEC_EACH (facts, struct new_fact, fact) {
         /* The outbox keeps an earlier step's pages that wait for a digest (pages.h). */
-        if (fact->kind == FACT_STEP)
+        if (fact->kind == FACT_STEP) {
             fact->step.carried = NULL;
+            fact->step.is_spaced = false; /* M6: only extra pages are spaced. */
+        }
         (void)facts_add(&i->facts, fact, now);
     }
 }
@@ -157,6 +160,37 @@ static int64_t reconcile_step(struct edge *e, struct standby_incident *i, struct
     return min_i64(min_i64(takeover_ms, next_ms), now.mono_ms + STANDBY_REVIEW_MS);
 }
 
+/* M2: sends the extra page for firings that no page has named. Returns when that page is due. */
+static int64_t reconcile_unnamed(struct edge *e, struct standby_incident *i, struct now now,
+                                 struct out *out)
+{
+    int64_t due_ms;
+
+    standby_unnamed_review(e, i, now);
+    due_ms = i->only_unnamed.is_set ? standby_decision(e, i, now).unnamed_page_ms : NOT_DUE;
+    if (due_ms == NOT_DUE)
+        return TIME_NEVER;
+    due_ms = turn_mono(e, i, due_ms, now);
+    if (due_ms > now.mono_ms)
+        return due_ms;
+    (void)facts_add(&i->facts, &(struct new_fact){.kind = FACT_SPACED_PAGE}, now);
+    i->only_unnamed.is_set = false;
+    standby_incident_changed(edge_standby(e), i, out);
+    standby_page_first_step(e, i, duplicate_cause_of(e, edge_standby(e), i), now, out);
+    return TIME_NEVER;
+}
+
+static int64_t reconcile_pages(struct edge *e, struct standby_incident *i, struct now now,
+                               struct out *out)
+{
+    int64_t step_ms;
+
+    if (!edge_standby(e)->on || i->seen.pageable == 0)
+        return TIME_NEVER;
+    step_ms = reconcile_step(e, i, now, out);
+    return min_i64(step_ms, reconcile_unnamed(e, i, now, out));
+}
+
 /* ---- answers ---- */
 
 /* Returns whether the answers have ended now. Otherwise it schedules a review for their end. */
@@ -212,8 +246,7 @@ static void reconcile_due(struct edge *e, struct standby *s, struct now now, str
     s->due_mono_ms = TIME_NEVER;
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (i->wake_mono_ms <= now.mono_ms) {
-            int64_t step_ms =
-                s->on && i->seen.pageable > 0 ? reconcile_step(e, i, now, out) : TIME_NEVER;
+            int64_t step_ms = reconcile_pages(e, i, now, out);
 
             i->wake_mono_ms = min_i64(step_ms, standby_followups_review(e, i, now, out));
         }

@@ -9,6 +9,7 @@
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/standby_internal.h"
+#include "edge/core/standby/unnamed_firings.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -81,6 +82,7 @@ static void write_facts(struct json_writer *w, const struct standby_incident *i)
 {
     message_facts_write(w, &i->facts.messages);
     standby_ack_write(w, i);
+    standby_spacing_write(w, i);
 }
 
 void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
@@ -259,6 +261,7 @@ static bool merge_facts(struct standby *s, struct standby_incident *i, struct js
             s->review_mono_ms = now.mono_ms;
         }
     }
+    changed |= standby_spacing_merge(i, record, now);
     message_facts_read(record, &messages);
     changed |= message_facts_merge(&i->facts.messages, &messages);
     message_facts_clear(&messages);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/base/vec.h"
+#include "common/core/escalation/decide/input.h"
 #include "common/core/escalation/facts/record.h"
 #include "common/core/escalation/standby_notes.h"
 #include "common/core/model/ack_link_rate_limit.h"
@@ -122,6 +123,7 @@ struct standby_incident {
     int64_t began_mono_ms;   /* When the current step began, or was taken over. */
     int64_t restart_mono_ms; /* When the answers last ended. */
     int64_t wake_mono_ms;
+    struct only_unnamed only_unnamed; /* See unnamed_firings.h. */
 
     /* The latest step and answer in their replicated form (record_store_merge.h). */
     struct standby_record r;

@@ -104,12 +104,62 @@ static void global_answers_end_separately_for_each_host(void **state UNUSED)
     }
 }
 
+static void a_host_does_not_join_a_run_whose_hosts_have_recovered(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    page_first_host(&w, key);
+    act(&w, "ack", "");
+    run(&w, 10 * MS_PER_S);
+    fire(&w, HOST("b"), true);
+    assert_paged(&w, 6 * MS_PER_MIN, "sms@0 boss@0 ");
+    fire(&w, HOST("b"), false);
+    assert_paged(&w, 6 * MS_PER_MIN, "");
+    fire(&w, HOST("c"), true);
+    assert_host_pages_at(&w, "c", wall_ms(&w));
+    teardown(&w);
+}
+
+static void the_first_step_is_paged_when_only_unnamed_hosts_remain(void **state UNUSED)
+{
+    for (int is_silenced = 0; is_silenced <= 1; is_silenced++) {
+        int64_t began_ms, joined_ms;
+        char key[KEY_MAX];
+        struct world w;
+
+        page_first_host(&w, key);
+        began_ms = wall_ms(&w);
+        assert_paged(&w, 6 * MS_PER_MIN, "boss@0 ");
+        joined_ms = wall_ms(&w);
+        fire(&w, HOST("b"), true);
+        run(&w, 5 * MS_PER_S);
+        if (is_silenced)
+            silence(&w, "a", MS_PER_H);
+        else
+            fire(&w, HOST("a"), false);
+        assert_host_pages_at(&w, "b", joined_ms + 30 * MS_PER_S);
+
+        /* Both edges keep the spacing, also after a restart, and the run keeps its place. */
+        fire(&w, HOST("c"), true);
+        run(&w, 5 * MS_PER_S);
+        fire(&w, HOST("b"), false);
+        if (is_silenced)
+            restart_all(&w);
+        assert_host_pages_at(&w, "c", joined_ms + 330 * MS_PER_S);
+        assert_host_pages_at(&w, "c", began_ms + 15 * MS_PER_MIN);
+        teardown(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snooze_belongs_to_its_own_host),
         cmocka_unit_test(a_later_snooze_extends_or_deliberately_shortens_a_snooze),
         cmocka_unit_test(global_answers_end_separately_for_each_host),
+        cmocka_unit_test(a_host_does_not_join_a_run_whose_hosts_have_recovered),
+        cmocka_unit_test(the_first_step_is_paged_when_only_unnamed_hosts_remain),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
