@@ -400,7 +400,7 @@ static void begin_next_incident(struct standby_incident *i, struct now now)
 
     standby_begin_generation(i, cutoff_mono_ms, now);
     STANDBY_EACH_FIRING (i, f)
-        f->deferred = false;
+        f->deferred = f->expired = false;
     i->flapping = false;
     /* Forget the global ID, so that a response to an old page cannot acknowledge the new
      * incident. */

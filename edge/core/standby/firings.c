@@ -132,6 +132,7 @@ struct standby_firing *standby_firing_observe(const struct edge *e, struct stand
     f->last = row->episode;
     f->last_starts_wall_ms = row->starts_wall_ms;
     f->resolved_mono_ms = 0;
+    f->expired = false;
     f->seen = true;
     return f;
 }
@@ -149,6 +150,11 @@ static int64_t review_gap(const struct edge *e, struct standby_incident *i,
     int64_t window_ms = edge_standby(e)->reopen_ms;
 
     if (last != NULL) {
+        /* The spool does not store the cause, but a certain resolve shows that a sender is back. */
+        bool expired = last->end.expired || (f->expired && last->end.in_doubt);
+
+        i->firings_changed |= f->expired != expired;
+        f->expired = expired;
         f->resolved_mono_ms = last->end.mono_ms;
         return last->end.in_doubt ? last->end.mono_ms + window_ms : STANDBY_LONG_AGO;
     }
@@ -235,6 +241,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct standby_firing, "last_ms", last_starts_wall_ms),
     JSON_FIELD(struct standby_firing, "previous_ms", previous_starts_wall_ms, .optional = true),
     JSON_FIELD(struct standby_firing, "ended", ended, .optional = true),
+    JSON_FIELD(struct standby_firing, "expired", expired, .optional = true),
     JSON_FIELD(struct standby_firing, "covered", covered, .optional = true),
     JSON_FIELD(struct standby_firing, "returned", returned, .optional = true),
     JSON_FIELD(struct standby_firing, "lapsed", lapsed, .optional = true),

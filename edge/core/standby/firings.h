@@ -29,6 +29,7 @@ struct standby_firing {
     int64_t resolved_mono_ms; /* When the current gap began, or 0. */
     bool seen;                /* The last review found the alert firing. */
     bool ended;
+    bool expired;  /* The alert is resolved only because its sender stopped reporting it. */
     bool deferred; /* The incident's deferral has listed this firing or an earlier one. */
 
     bool suppressed, bystander;   /* See suppression.h. A resolved alert keeps its last values. */

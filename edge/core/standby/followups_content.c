@@ -6,14 +6,48 @@
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
 
-/* Returns the alert if the follow-up may list it, and otherwise NULL. */
+static bool is_reported_expired(const struct followup_message *p, const struct standby_firing *f)
+{
+    return p->event == NOTICE_RESOLVED && f->expired && !f->bystander;
+}
+
+static size_t count_expired(const struct followup_message *p)
+{
+    size_t n = 0;
+
+    STANDBY_EACH_FIRING (p->incident, f)
+        n += is_reported_expired(p, f);
+    return n;
+}
+
+/* M1: these alerts come first, even if the page did not name them, because they may still fail. */
+static size_t expired_alerts(const struct edge *e, const struct followup_message *p,
+                             struct arena *a, struct notice_alert *v)
+{
+    size_t n = 0;
+
+    STANDBY_EACH_FIRING (p->incident, f) {
+        const struct alert *from =
+            is_reported_expired(p, f) ? alerts_find(edge_alerts(e), f->fp) : NULL;
+
+        if (from == NULL || n == FOLLOWUP_ALERTS_MAX)
+            continue;
+        v[n] = standby_notice_alert(e, from, a);
+        v[n++].expired = true;
+    }
+    return n;
+}
+
+/* Returns the alert if the follow-up may list it after those, and otherwise NULL. */
 static const struct alert *find_listed(const struct edge *e, const struct followup_message *p,
                                        uint64_t fp)
 {
     const struct standby_firing *f = standby_firing_find(p->incident, fp);
     const struct alert *alert = alerts_find(edge_alerts(e), fp);
 
-    if (alert == NULL || (f != NULL && f->seen && f->suppressed))
+    if (alert == NULL)
+        return NULL;
+    if (f != NULL && (f->seen ? f->suppressed : is_reported_expired(p, f)))
         return NULL;
     return alert_fires_for_paging(alert) || p->event == NOTICE_RESOLVED ? alert : NULL;
 }
@@ -21,9 +55,9 @@ static const struct alert *find_listed(const struct edge *e, const struct follow
 static size_t notice_alerts(const struct edge *e, const struct followup_message *p, struct arena *a,
                             struct notice_alert *v)
 {
-    size_t n = 0;
+    size_t n = expired_alerts(e, p, a, v);
 
-    for (size_t k = 0; k < p->alerts_n; k++) {
+    for (size_t k = 0; k < p->alerts_n && n < FOLLOWUP_ALERTS_MAX; k++) {
         const struct alert *from = find_listed(e, p, p->alerts[k]);
 
         if (from != NULL)
@@ -86,6 +120,7 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         .affected_sites = site,
         .affected_sites_n = 1,
         .suppressed_alerts = p->incident->suppressed.n,
+        .expired_alerts = count_expired(p),
         .target = arena_str(a, str_from(p->r.receiver)),
         .reason = str_from(reopened ? REASON_FIRING_AGAIN : notice_event_name(p->event)),
         .dedup_key = {hex, FOLLOWUP_KEY_N},

@@ -346,6 +346,23 @@ static void unnamed_firing_pages_after_the_global_policy_has_ended(void **state 
     }
 }
 
+static void resolved_notification_marks_an_alert_that_only_expired(void **state UNUSED)
+{
+    struct world w;
+
+    for (int expires = 0; expires <= 1; expires++) {
+        setup(&w, 1, FEDERATION LINKED);
+        set_partitioned(&w, true);
+        evaluate(&w, 0, 0, 2 * MS_PER_MIN);
+        assert_paged(&w, MS_PER_MIN, "sms@0 ");
+        if (!expires)
+            evaluate(&w, 0, -MS_PER_MIN, 0);
+        assert_followups(&w, 10 * MS_PER_MIN, "sms@0:resolved ");
+        assert_int_equal(strstr(w.last_body, "\"expired_alerts\":1") != NULL, expires);
+        teardown(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -363,6 +380,7 @@ int main(void)
         cmocka_unit_test(gap_in_doubt_sends_no_message),
         cmocka_unit_test(gap_in_doubt_ends_no_answer_at_the_global_tier),
         cmocka_unit_test(unnamed_firing_pages_after_the_global_policy_has_ended),
+        cmocka_unit_test(resolved_notification_marks_an_alert_that_only_expired),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
