@@ -69,6 +69,10 @@ static struct shared_incident draw(struct rand *r)
         .page_accepted = below(r, 2),
         .forced = below(r, 4) == 0};
 
+    /* The ID of a reassignment begins with a hash of its holder. */
+    s.owner.by[2] = s.owner.by[0];
+    s.owner.by[0] = s.team_name[0];
+    s.owner.by[1] = s.owner.user[0] != '\0' ? 'u' : '-';
     add_rows(r, &s.notified_known);
     for (unsigned id = below(r, 3); id < 4; id += 1 + below(r, 3))
         add_ack(r, &s, id);
