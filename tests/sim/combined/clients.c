@@ -119,6 +119,8 @@ static void post_alert(struct sim *s, struct origin o)
 
     if (declared->once)
         edges = one >= 0 ? ONE(one) : 0;
+    if (!a->firing)
+        edges &= ~a->unreached;
     a->stale = a->firing ? a->edges : a->stale & ~edges;
     event = record_event(s, (struct event){.verb = a->firing ? FIRE : RESOLVE,
                                            .incident = o.incident,
@@ -189,6 +191,8 @@ void client_post(struct sim *s, const struct event *e)
         for (int replica = 0; replica <= (int)declared->pair; replica++) {
             struct origin o = {e->incident, (int)alert, replica};
 
+            if (e->verb == RESOLVE)
+                posted(s, o)->unreached = e->others;
             if (e->verb <= RESOLVE && (replica == 0 || declared->lag == 0))
                 evaluate(s, o, e->nodes);
             else if (e->verb <= RESOLVE)

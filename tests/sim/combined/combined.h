@@ -52,7 +52,8 @@ struct posted_alert {
     int starts, ends;
     unsigned stale; /* The edges that were down at each post of the last resolve. */
     unsigned edges;
-    int blind_until; /* The alert cannot fire before this time. */
+    unsigned unreached; /* The edges that the last resolve and its repeats do not reach. */
+    int blind_until;    /* The alert cannot fire before this time. */
 };
 
 /* The state of a run. */
