@@ -245,6 +245,7 @@ static void build_answered(struct pair *p)
     int answered_at = first.t + org->wait[TEAM_DB] + draw_between(&p->rand, 10, 400);
     int span = draw_percent(&p->rand, 40) ? draw_between(&p->rand, 60, 600) : 0;
     int lasts = span > 0 ? span : org->ack_timeout > 0 ? org->ack_timeout : NEVER;
+    int fires_until = answered_at;
 
     p->plain.events.n = p->twin.events.n = 0;
     add_to_both(p, (struct event){.verb = DECLARE, .incident = STORY, .team = TEAM_DB});
@@ -256,15 +257,16 @@ static void build_answered(struct pair *p)
     p->fails_at = second.t = answered_at + draw_between(&p->rand, 5, (int)min_i64(lasts - 5, 300));
     add_to_both(p, second);
     if (p->fails_at > answered_at + 60 && draw_percent(&p->rand, 40)) {
-        /* A brief failure precedes the lasting one. */
+        /* A brief failure beside the answered host precedes the lasting one. */
         second.t = draw_between(&p->rand, answered_at + 5, p->fails_at - 50);
         add_to_both(p, second);
         second.t += draw_between(&p->rand, 5, 20);
         second.verb = RESOLVE;
         add_to_both(p, second);
+        fires_until = second.t;
     }
     if (draw_percent(&p->rand, 40)) {
-        first.t = draw_between(&p->rand, answered_at + 5, p->fails_at + 40);
+        first.t = draw_between(&p->rand, fires_until + 5, p->fails_at + 40);
         first.verb = RESOLVE;
         add_optional(p, first);
     }
