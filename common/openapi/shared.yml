@@ -469,6 +469,11 @@ components:
       in: query
       description: Selects incidents by state. The value `open` selects triggered and acknowledged incidents.
       schema: {type: string, enum: [triggered, acknowledged, resolved, open]}
+    withSuppressed:
+      name: suppressed
+      in: query
+      description: Set it to false to omit suppressed incidents. Like `state`, it does not affect the counts.
+      schema: {type: boolean, default: true}
     incidentSearch:
       name: q
       in: query
@@ -508,7 +513,12 @@ components:
           schema:
             type: object
             description: Set either `duration` or `until`. A snooze can last up to 7 days.
-            properties: {duration: {<<: *text, description: "A duration such as `30m`, `2h` or `1d`."}, until: *time, comment: *text}
+            properties:
+              duration: {<<: *text, description: "A duration such as `30m`, `2h` or `1d`."}
+              until: *time
+              comment: *text
+              viewed: {type: string, description: "With a link key, the `viewed` value of the displayed incident. The answer also covers those alerts."}
+              skip_suppressed: {type: boolean, description: Makes a global node respond with status 409 if the incident is suppressed.}
           example: {duration: 2h, comment: Waiting for the rebuild}
     BulkAction:
       required: true
@@ -518,7 +528,7 @@ components:
             type: object
             description: >-
               Set at least one of `matchers`, `team` and `site`. Only open incidents are selected. The action `ack` selects only triggered
-              incidents, and `unack` selects only acknowledged incidents.
+              incidents, and `unack` selects only acknowledged incidents. The actions `ack`, `snooze` and `resolve` skip suppressed incidents.
             required: [act]
             properties:
               act: {type: string, enum: [ack, snooze, unack, resolve, note, escalate, responders, reassign]}
@@ -775,6 +785,7 @@ components:
       properties:
         open: *integer
         triggered: *integer
+        triggered_suppressed: {type: integer, description: The triggered incidents that are suppressed.}
         acknowledged: *integer
         resolved: *integer
         unacknowledged: {type: integer, description: The open incidents that are not suppressed and need an acknowledgement.}
