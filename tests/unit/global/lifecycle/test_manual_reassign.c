@@ -20,6 +20,7 @@
     "- {name: root, escalation_policy: default, roles: {first: sre}, members: [carl]}\n" \
     "- {name: plat, parent: root, owns: ['team=\"plat\"'], roles: {first: pager}, members: " \
     "[alice]}\n" \
+    "- {name: backups, parent: root, owns: ['team=\"backups\"'], roles: {first: bob}}\n" \
     "- {name: storage, parent: root, owns: ['team=\"storage\"'], roles: {first: disks}, " \
     "members: [ann]}\n"
 
@@ -247,13 +248,13 @@ static void a_returning_node_learns_that_the_acker_was_paged(void **state)
 
     (void)state;
     p->partitioned = true;
-    (void)reassign_as(&p->v[0], "carl", "{\"team\":\"storage\"}");
+    (void)reassign_as(&p->v[0], "carl", "{\"team\":\"backups\"}");
     run_with_duty(p, 10 * MS_PER_S);
     (void)incident_action_as(&p->v[0], "bob", "ack");
     run_with_duty(p, 10 * MS_PER_S);
     PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .episode = 2);
     run_with_duty(p, 40 * MS_PER_S);
-    assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
+    assert_int_equal(pages_to(&p->v[0], "http://push/"), 2);
     p->partitioned = false;
     run_with_duty(p, 20 * MS_PER_S);
     here = &newest(&p->v[0])->at;
