@@ -15,8 +15,8 @@ static bool needs_answer(const struct member *m)
 
 /* ---- a run that has only unnamed firings ---- */
 
-/* Returns since when the oldest unnamed firing has waited, or TIME_NEVER. A node does not store
- * that time, so the start of the firing replaces it after a restart. */
+/* Returns since when the oldest unnamed firing has waited, or TIME_NEVER. If that time is unknown,
+ * the start of the firing replaces it. */
 static int64_t oldest_unnamed_mono(const struct incident *i)
 {
     int64_t oldest_ms = TIME_NEVER;

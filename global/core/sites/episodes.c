@@ -353,8 +353,21 @@ void member_firing_write(struct json_writer *w, const struct global *g, const st
     if (f->earlier_ended_mono_ms != LONG_AGO_MS)
         JSON_PUT(w, KV("earlier_starts_at_ms", f->earlier_starts_wall_ms),
                  KV("earlier_ended_ms", f->earlier_ended_mono_ms + offset_ms));
+    if (f->uncovered_mono_ms != 0)
+        JSON_PUT(w, KV("uncovered_since_ms", f->uncovered_mono_ms + offset_ms));
+    if (f->unnamed_mono_ms != 0)
+        JSON_PUT(w, KV("unnamed_since_ms", f->unnamed_mono_ms + offset_ms));
     if (!m->s.firing)
         JSON_PUT(w, KV("resolved_ms", f->episode.to_mono_ms + offset_ms), KV("gaps", m->gaps));
+}
+
+/* Returns 0 if the row does not have the field. */
+static int64_t restore_wait(const struct global *g, const struct json_view *o, const char *field)
+{
+    int64_t wall_ms = 0;
+
+    (void)!JSON_GET(o, NULL, INTO(field, &wall_ms));
+    return wall_ms != 0 ? past_wall_to_mono(g, wall_ms) : 0;
 }
 
 /* In the row of an older release, the firing began when the alert joined its incident. */
@@ -380,6 +393,8 @@ void member_firing_restore(const struct global *g, struct member *m, const struc
                     INTO("steady_episode", &f->steady.episode),
                     INTO("steady_since_ms", &steady_ms));
     f->steady_mono_ms = past_wall_to_mono(g, steady_ms != 0 ? steady_ms : began_ms);
+    f->uncovered_mono_ms = restore_wait(g, o, "uncovered_since_ms");
+    f->unnamed_mono_ms = restore_wait(g, o, "unnamed_since_ms");
     m->gaps = (unsigned)gaps;
     if (episode_id_cmp(f->first, f->last) > 0)
         f->last = f->first;
