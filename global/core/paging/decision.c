@@ -10,6 +10,7 @@
 #include "global/core/incident/holder.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/pagerduty_ack_id.h"
+#include "global/core/incident/severity_level.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/absences.h"
@@ -120,9 +121,7 @@ static unsigned severity(const void *context, unsigned at_least)
 {
     const struct gathered *of = context;
 
-    return at_least >= SEVERITY_CRITICAL
-               ? at_least
-               : (unsigned)max_i64(at_least, incident_severity(of->g, of->i));
+    return incident_severity_level(of->g, of->i, at_least);
 }
 
 static bool is_confirmed(const void *context)
