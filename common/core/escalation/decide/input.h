@@ -89,8 +89,6 @@ struct decide_lookups {
     bool (*sent_page_is)(const void *of, const struct sent_page *p, enum sent_page_trait trait);
     /* Whether the user belongs to the requested team or schedule, even if they are not on call. */
     bool (*is_in_group)(const void *of, const struct incident_action *request, struct str user);
-    /* False if the last acknowledger is not a user, or their shift has ended since. */
-    bool (*acker_is_on_call)(const void *of);
     /* The highest severity of the unsuppressed firings, or `at_least` if that is higher. */
     unsigned (*severity)(const void *of, unsigned at_least);
     const char *(*severity_name)(unsigned severity);

@@ -101,8 +101,8 @@ static inline const char *team_severity_name(unsigned severity UNUSED)
 static inline struct decide_input team_input(const struct small_team *t)
 {
     static const struct decide_lookups lookups = {
-        team_add_contacts, team_target_is, team_user_is,       team_sent_page_is, team_is_in_group,
-        team_confirms,     team_severity,  team_severity_name, team_confirms};
+        team_add_contacts, team_target_is, team_user_is,       team_sent_page_is,
+        team_is_in_group,  team_severity,  team_severity_name, team_confirms};
     static const int64_t delays_ms[] = {STEP_MS, STEP_MS};
     static const uint64_t threshold = 3;
     int64_t began_ms = t->facts->at.step < 0 ? t->now_ms : t->facts->step_wall_ms;
