@@ -1,8 +1,8 @@
 /* Compares the messages of two runs. This file knows no paging rule. */
 #include "tests/sim/twins/twins.h"
 
-/* An event is tied with a timer if moving it by this much changes the messages. The value is above
- * the largest clock error, and below TOLERANCE_S. */
+/* An event is tied with a timer if moving it by up to this much changes the messages. The value is
+ * above the largest clock error, and below TOLERANCE_S. */
 #define TIE_S 3
 /* The delay that the inequality allows. Message times are rounded down, which can add a second. */
 #define ANSWERED_DELAY_MAX_S (30 + 1)
@@ -94,16 +94,21 @@ int pair_missed_deadline(const struct pair *p)
     return time_of_page(p, runs_get(&p->twin)) > deadline ? deadline : 0;
 }
 
-static bool moving_matters(const struct record *timeline, size_t event, int by, int at)
+/* Returns whether moving the event in that direction gives the plain run the twin's messages at the
+ * time of their difference. A shorter move helps if the longer one crosses a second timer. */
+static bool moving_explains(const struct pair *p, size_t event, int direction, int at)
 {
-    struct record moved = timeline_copy(timeline);
-    int differs_at;
+    struct record moved = timeline_copy(&p->plain);
+    bool matters = true, explains = false;
 
-    moved.events.v[event].t += by;
     moved.end = (int)min_i64(moved.end, at + TOLERANCE_S + UNCOMPARED_END_S);
-    differs_at = first_difference(runs_get(timeline), runs_get(&moved), 0);
+    for (int by = TIE_S; by > 0 && matters && !explains; by--) {
+        moved.events.v[event].t = p->plain.events.v[event].t + direction * by;
+        matters = first_difference(runs_get(&moved), runs_get(&p->plain), 0) != 0;
+        explains = matters && first_difference(runs_get(&moved), runs_get(&p->twin), p->shift) == 0;
+    }
     timeline_release(&moved);
-    return differs_at != 0 && abs(differs_at - at) <= TOLERANCE_S;
+    return explains;
 }
 
 bool pair_has_tie(const struct pair *p, int at)
@@ -113,7 +118,7 @@ bool pair_has_tie(const struct pair *p, int at)
 
         if (t < STORY_BEGINS_S || t > at + TOLERANCE_S)
             continue;
-        if (moving_matters(&p->plain, i, -TIE_S, at) || moving_matters(&p->plain, i, TIE_S, at))
+        if (moving_explains(p, i, -1, at) || moving_explains(p, i, 1, at))
             return true;
     }
     return false;

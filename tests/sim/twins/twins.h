@@ -87,7 +87,7 @@ void runs_clear(void);
 int pair_first_difference(const struct pair *p);
 /* Returns the deadline of the inequality if the twin misses it, or else 0. */
 int pair_missed_deadline(const struct pair *p);
-/* Returns whether a tie between an event and a timer decides a message at that time. */
+/* Returns whether a tie between an event and a timer explains the difference at that time. */
 bool pair_has_tie(const struct pair *p, int at);
 /* Counts the plain run's messages about the story from that time on. */
 unsigned pair_count_messages(const struct pair *p, int from);
