@@ -221,16 +221,17 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
                        struct out *out)
 {
     struct incident_request body;
+    struct answer_scope scope;
 
     if (!incident_request_parse(r, &body, out))
         return;
     if (!check_may_acknowledge(g, r, i, body.force, out))
         return;
-    if (!is_ack_retry(g, i, r->who.user) || body.comment.n > 0) {
+    scope = scope_of(g, r, i, body.force);
+    if (!is_ack_retry(g, i, r->who.user) || body.comment.n > 0 || answer_covers_more(g, i, scope)) {
         if (!pending_write_may_begin(g, r, out))
             return;
-        incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), 0,
-                        scope_of(g, r, i, body.force), out);
+        incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), 0, scope, out);
     }
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }

@@ -133,15 +133,9 @@ void incident_acknowledge(struct global *g, struct incident *i, struct str user,
 
 bool answer_covers_more(const struct global *g, const struct incident *i, struct answer_scope scope)
 {
-    const struct member *m;
-
     if (scope.message == NULL || scope.outdated != NULL)
         return false;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered && member_is_in_set(g, m, &scope.message->firings))
-            return true;
-    }
-    return false;
+    return ack_coverage_lacks_any(g, i, &scope.message->firings);
 }
 
 bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user)

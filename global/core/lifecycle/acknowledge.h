@@ -28,7 +28,7 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
                                    const struct external_ack *f, struct out *out);
 
 /* Returns whether the message named a firing that no answer covers. The incident shows as
- * acknowledged while such a firing is suppressed, but it would page afterward. */
+ * acknowledged while such a firing is suppressed or in a gap, but it would page afterward. */
 bool answer_covers_more(const struct global *g, const struct incident *i,
                         struct answer_scope scope);
 /* Returns whether the user's acknowledgement would stop pages, or renew one from before the

@@ -1,4 +1,5 @@
 /* Tests when a firing ends (M1), that each firing is paged (M2), and what an answer covers (M3). */
+#include "global/core/lifecycle/acknowledge.h"
 #include "tests/unit/global/incident_world.h"
 
 #define CONFIG \
@@ -307,6 +308,22 @@ static void the_backlog_of_an_older_edge_shows_a_long_gap(void **state UNUSED)
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
+static void a_page_for_a_second_alert_awaits_its_answer_during_a_gap(void **state UNUSED)
+{
+    run(5 * MS_PER_S);
+    acknowledge(0);
+    fire(2);
+    run(35 * MS_PER_S);
+    acknowledge(0); /* The next answer must not count as a retry of this one. */
+    resolve(2, false);
+    assert_true(incident_awaits_ack(global_of_world(&w), newest(&w), STR("ann")));
+    acknowledge(1);
+    assert_false(incident_awaits_ack(global_of_world(&w), newest(&w), STR("ann")));
+    fire(2);
+    run(2 * WINDOW_MS);
+    assert_int_equal(w.sent.n, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -323,6 +340,7 @@ int main(void)
         TEST(a_forced_resolve_lasts_as_long_as_the_firing),
         TEST(a_new_firing_starts_a_finished_policy_again),
         TEST(the_backlog_of_an_older_edge_shows_a_long_gap),
+        TEST(a_page_for_a_second_alert_awaits_its_answer_during_a_gap),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
