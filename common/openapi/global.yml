@@ -248,7 +248,12 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: {type: object, properties: {comment: *text, force: {type: boolean, description: Required if the page of the link is outdated.}}}
+            schema:
+              type: object
+              properties:
+                comment: *text
+                force: {type: boolean, description: Required if the page of the link is outdated.}
+                viewed: {type: string, description: "With a link key, the `viewed` value of the displayed incident. The answer also covers those alerts."}
   /api/v1/incidents/{id}/snooze:
     post:
       <<: *action
@@ -1481,6 +1486,7 @@ components:
           description: Up to 400 entries, from oldest to newest.
         timeline_left_out: *integer
         you: {type: string, description: The user who made the request.}
+        viewed: {type: string, description: "With a link key, an opaque token for the firing alerts that are not suppressed."}
         by_link: {<<: *boolean, description: Whether the request used a link key.}
         called: {type: boolean, description: Whether you are an added responder who has not acknowledged yet.}
     Simulation:

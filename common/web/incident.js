@@ -24,7 +24,7 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
  *   inhibited_by?: Related[], inhibits?: Related[], inhibits_left_out?: number,
- *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, called?: boolean, may_return?: boolean,
+ *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, viewed?: string, called?: boolean, may_return?: boolean,
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
  *   standby?: boolean, escalation?: import("./incident_path.js").Escalation, denied?: Record<string, string>, alarm_labels?: Record<string, string>,
  *   timeline_left_out?: number, given_to?: string, paged_by?: string,

@@ -111,7 +111,7 @@ function noteInput() {
 async function send(i, name, body) {
   const typed = noteInput()?.value || "", comment = edge && name !== "note" ? truncateComment(typed) : typed;
   // A link answers its own page, so the new alerts that this view shows must be included explicitly.
-  const scope = i.by_link && i.new_alerts && ["ack", "snooze"].includes(name) ? { force: true } : {};
+  const scope = i.by_link && ["ack", "snooze"].includes(name) ? { viewed: i.viewed, force: !!i.new_alerts } : {};
   /** @type {(more?: object) => Promise<unknown>} */
   const post = more => callApi(`api/v1/incidents/${encodeURIComponent(i.id)}/${name}`, { comment, ...scope, ...body, ...more });
   lastOutcome = outcome(name, await post().catch(e => {
@@ -232,7 +232,7 @@ export function actionForm(i, runAction) {
     loggedIn && !!silence && action("silence", "Silence", "muted", () => location.assign(silence)),
   ].flatMap(b => b || []);
   // A refresh keeps a form whose markup is unchanged, so the markup includes the data that the handlers use.
-  const buttonForm = element("form", { id: "incident-buttons", class: "incident-buttons", "data-for": JSON.stringify([i.escalates_to, i.acked_by, i.urgency, silence]) }, ...buttons);
+  const buttonForm = element("form", { id: "incident-buttons", class: "incident-buttons", "data-for": JSON.stringify([i.escalates_to, i.acked_by, i.urgency, i.viewed, silence]) }, ...buttons);
   // The note has its own form, because a refresh also keeps a form that the user is typing in.
   const noteForm = element("form", { id: "incident-note", class: "incident-note", novalidate: "" }, note, add);
   note.addEventListener("input", () => note.setCustomValidity(""));

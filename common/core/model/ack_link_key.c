@@ -197,6 +197,8 @@ bool ack_link_parse(struct str path, struct str query, struct ack_link *ret)
             ret->duration = word;
         } else if (str_eq_c(name, "done")) {
             ret->done = word;
+        } else if (str_eq_c(name, "viewed")) {
+            ret->viewed = value;
         } else if (str_eq_c(name, "pending")) {
             ret->is_pending = true;
         }

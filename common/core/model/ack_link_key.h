@@ -52,8 +52,8 @@ struct ack_link {
     struct str id, key;
     bool at_edge;
     bool is_pending; /* The link has the parameter ACK_LINK_PENDING. */
-    /* The parameters "do", "for" and "done", which the view adds to its own URLs. */
-    struct str action, duration, done;
+    /* The parameters "do", "for", "done" and "viewed", which the view adds to its own URLs. */
+    struct str action, duration, done, viewed;
 };
 
 /* Added to a quick link after an action that not all nodes have confirmed. */

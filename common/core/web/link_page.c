@@ -48,11 +48,26 @@ static const struct action *action_named(struct str name)
                                            : NULL;
 }
 
+static struct str body_of(const struct ack_link *link, const struct action *action, bool force,
+                          struct arena *a)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w;
+
+    json_begin(&w, &b);
+    json_put_bool(&w, "force", force);
+    if (action == &snooze)
+        json_put_str(&w, "duration", link->duration);
+    if (link->viewed.n > 0)
+        json_put_str(&w, "viewed", link->viewed);
+    return arena_str(a, json_end(&w));
+}
+
 struct engine_request link_page_request(const struct ack_link *link, const struct engine_request *r,
                                         struct arena *a)
 {
     const struct action *action = str_eq_c(r->method, "POST") ? action_named(link->action) : NULL;
-    const char *force = str_starts(r->body, STR("force=")) ? "true" : "false";
+    bool force = str_starts(r->body, STR("force="));
 
     return (struct engine_request){
         .id = r->id,
@@ -65,10 +80,7 @@ struct engine_request link_page_request(const struct ack_link *link, const struc
                           action != NULL ? action->name : ""),
         .query = arena_fmt(a, ACK_LINK_QUERY STR_FMT, STR_ARG(link->key)),
         .content_type = STR("application/json"),
-        .body = action == NULL      ? STR_EMPTY
-                : action == &snooze ? arena_fmt(a, "{\"force\":%s,\"duration\":\"" STR_FMT "\"}",
-                                                force, STR_ARG(link->duration))
-                                    : arena_fmt(a, "{\"force\":%s}", force)};
+        .body = action != NULL ? body_of(link, action, force, a) : STR_EMPTY};
 }
 
 /* ---- HTML ---- */
@@ -181,8 +193,8 @@ static void add_warnings(struct buf *b, const struct ack_link *link, const struc
     add(b, "</p>");
 }
 
-/* Adds a form with one button. With `force`, an answer also covers what has changed since the
- * user's last page. The action precedes the key in the query, so that a node of an older release
+/* Adds a form with one button. With `force`, an answer applies even if the user's page is
+ * outdated. The action precedes the key in the query, so that a node of an older release
  * rejects the request instead of acknowledging. */
 static void add_form(struct buf *b, const struct ack_link *link, const struct action *action,
                      struct str duration, const char *text, bool force)
@@ -190,9 +202,13 @@ static void add_form(struct buf *b, const struct ack_link *link, const struct ac
     add(b, "<form method=post action='?");
     add(b, action != &ack ? "do=$&amp;" : "", str_from(action->name));
     add(b, duration.n > 0 ? "for=$&amp;" : "", duration);
-    add(b, "$=$.$'><button id=$$$>$</button></form>", str_sub(str_from(link->view), 0, 1), link->id,
-        link->key, str_from(action->name), duration, force ? STR(" name=force") : STR_EMPTY,
-        str_from(text));
+    add(b, "$=$.$", str_sub(str_from(link->view), 0, 1), link->id, link->key);
+    if (action != &escalate && link->viewed.n > 0) {
+        add(b, "&amp;viewed=");
+        add_text(b, link->viewed);
+    }
+    add(b, "'><button id=$$$>$</button></form>", str_from(action->name), duration,
+        force ? STR(" name=force") : STR_EMPTY, str_from(text));
 }
 
 static void add_snooze(struct buf *b, const struct ack_link *link, bool force)
@@ -406,7 +422,7 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
                "page.</p>");
         add_form(b, link, &ack, STR_EMPTY, "Acknowledge all", true);
     } else if (needs_answer(i)) {
-        if (link->at_edge && firing.n > 0 && is_new(firing.v[0]))
+        if (link->at_edge && link->viewed.n == 0 && firing.n > 0 && is_new(firing.v[0]))
             add(b, "<p class=note>Only the earlier alerts are acknowledged. To respond to the new "
                    "alerts, use the link in a page that names them.</p>");
         add_form(b, link, &ack, STR_EMPTY, ack.button, false);
@@ -519,7 +535,10 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool is_post,
     } else if (str_eq_c(view, "tests")) {
         add_test(&b, link, o);
     } else {
-        add_incident(&b, link, o, a);
+        struct ack_link shown = *link;
+
+        shown.viewed = json_view_text(o, "viewed");
+        add_incident(&b, &shown, o, a);
     }
     if (str_eq_c(view, "tests"))
         add(&b, "<a class=more href='$/#/home'>Open tocsin</a>", up);

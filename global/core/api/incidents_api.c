@@ -8,6 +8,7 @@
 #include "global/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/ack_coverage.h"
+#include "global/core/firings/viewed_firings.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
 #include "global/core/lifecycle/acknowledge.h"
@@ -109,7 +110,9 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     json_put_bool(w, "called", requests_await_user(&i->facts, r->who.user));
     if (i->resolved && incident_awaits_ack(g, i, r->who.user))
         json_put_bool(w, "may_return", true);
-    if (!link_authenticated_request(g))
+    if (link_authenticated_request(g))
+        json_put_nonempty(w, "viewed", viewed_token(g, i, out_arena(out)));
+    else
         actions_put_denied(w, g, r, i, out_arena(out));
     out_reply_json(out, r->id, 200, json_finish(w));
 }
@@ -149,7 +152,8 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
         return true;
     if (json_view_parse(r->body, out_arena(out), &o, &err) < 0 ||
         (o != NULL && o->kind != JSON_NULL && o->kind != JSON_OBJECT) ||
-        JSON_GET(o, &err, INTO("comment", &ret->comment), INTO("force", &ret->force)) < 0)
+        JSON_GET(o, &err, INTO("comment", &ret->comment), INTO("force", &ret->force),
+                 INTO("viewed", &ret->viewed)) < 0)
         out_reply_error(out, r->id, 400, "invalid request body: %s",
                         err.text[0] != '\0' ? err.text : "it must be a JSON object");
     else if (ret->comment.n > COMMENT_MAX)
@@ -177,24 +181,33 @@ static bool is_ack_retry(const struct global *g, const struct incident *i, struc
            str_eq_c(str_sub(user, 0, ACK_USER_MAX), last->user);
 }
 
-/* A request through a link answers a page, unless the user insists on the current state. */
+/* A request through a link answers its page and the firings that its view listed. `force` ignores
+ * an outdated page, and stands for the current state if there is no usable view. */
 static struct answer_scope scope_of(const struct global *g, const struct engine_request *r,
-                                    const struct incident *i, bool force)
+                                    const struct incident *i, const struct incident_request *body)
 {
     const struct message_ref ref = {.user = r->who.user,
                                     .sent_wall_ms = ack_link_message(link_key(r), node_now(g))};
+    struct answer_scope scope = {.outdated = NULL};
 
-    return link_authenticated_request(g) && !force ? answer_scope(g, i, ref)
-                                                   : (struct answer_scope){.outdated = NULL};
+    if (!link_authenticated_request(g) || (body->force && body->viewed.n == 0))
+        return scope;
+    scope = answer_scope(g, i, ref);
+    scope.viewed = body->viewed;
+    if (scope.outdated == NULL || !body->force)
+        return scope;
+    return (struct answer_scope){.viewed =
+                                     viewed_has_any(g, i, body->viewed) ? body->viewed : STR_EMPTY};
 }
 
 /* Returns whether this node may acknowledge the incident, and responds with an error if not. */
 static bool check_may_acknowledge(struct global *g, const struct engine_request *r,
-                                  const struct incident *i, bool force, struct out *out)
+                                  const struct incident *i, const struct incident_request *body,
+                                  struct out *out)
 {
     struct str paging_node = STR_EMPTY;
     enum pager who = escalate_pager(g, i, &paging_node);
-    const char *outdated = scope_of(g, r, i, force).outdated;
+    const char *outdated = scope_of(g, r, i, body).outdated;
 
     if (!incident_accepts_answers(g, i)) {
         out_reply_error(out, r->id, 409, "the incident is already resolved");
@@ -225,9 +238,9 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
 
     if (!incident_request_parse(r, &body, out))
         return;
-    if (!check_may_acknowledge(g, r, i, body.force, out))
+    if (!check_may_acknowledge(g, r, i, &body, out))
         return;
-    scope = scope_of(g, r, i, body.force);
+    scope = scope_of(g, r, i, &body);
     if (!is_ack_retry(g, i, r->who.user) || body.comment.n > 0 || answer_covers_more(g, i, scope)) {
         if (!pending_write_may_begin(g, r, out))
             return;
@@ -249,7 +262,7 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
         out_reply_error(out, r->id, 400, "%s", err.text);
         return;
     }
-    if (!check_may_acknowledge(g, r, i, body.force, out))
+    if (!check_may_acknowledge(g, r, i, &body, out))
         return;
     if (incident_check_snooze_support(g, i, &err) < 0) {
         out_reply_error(out, r->id, 409, "%s", err.text);
@@ -258,7 +271,7 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
     if (!pending_write_may_begin(g, r, out))
         return;
     incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), duration_ms,
-                    scope_of(g, r, i, body.force), out);
+                    scope_of(g, r, i, &body), out);
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 

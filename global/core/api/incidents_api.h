@@ -10,6 +10,7 @@ struct out;
 
 struct incident_request { /* The parsed body of an ack, unack or resolve request. */
     struct str comment;
+    struct str viewed; /* See viewed_firings.h. */
     bool force;
 };
 

@@ -7,6 +7,7 @@
 #include "global/core/firings/ends.h"
 #include "global/core/firings/named_firings.h"
 #include "global/core/firings/older_releases.h"
+#include "global/core/firings/viewed_firings.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/digest_members.h"
@@ -51,8 +52,9 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
         (void)firing_set_merge(&a->firings, &stepped);
     else if (scope.sent_wall_ms != 0)
         older_message_firings(g, i, scope.sent_wall_ms, &a->firings);
-    else
+    else if (scope.viewed.n == 0)
         named_add_known(g, i, &a->firings);
+    viewed_add(g, i, scope.viewed, &a->firings);
     a->message_wall_ms = scope.sent_wall_ms;
     a->gaps = i->ends.gaps;
     a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&i->acks) &&

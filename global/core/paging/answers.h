@@ -21,6 +21,7 @@ struct answer_scope {
     int64_t sent_wall_ms;
     /* NULL if only the message's time is known. Valid until the incident's messages change. */
     const struct message_fact *message;
+    struct str viewed; /* The token of the view from which the user answered, or "". */
 };
 
 struct answer_scope answer_scope(const struct global *g, const struct incident *i,

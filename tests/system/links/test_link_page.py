@@ -174,9 +174,7 @@ def test_escalating_and_snoozing_need_no_javascript(world, phone):
     phone.until("Incident escalated")
     wait_for("the backup's page", 60, lambda: any(row["path"] == "/backup" for row in list(world.receiver.rows)))
     tap(phone, "snooze-menu", "snooze4h")
-    phone.until("does not cover the new alerts")  # The link's own page did not name db2.
-    tap(phone, "snooze-menu", "snooze4h")
-    phone.until("Snoozed by ann")
+    phone.until("Snoozed by ann")  # M3: the link's own page did not name db2, but its view listed it.
 
 
 def test_the_link_in_a_standby_page_works_at_the_edge(world):

@@ -1,4 +1,6 @@
 /* Tests when a firing ends (M1), that each firing is paged (M2), and what an answer covers (M3). */
+#include "common/core/escalation/firing_token.h"
+#include "global/core/firings/viewed_firings.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "tests/unit/global/incident_world.h"
 
@@ -324,6 +326,62 @@ static void a_page_for_a_second_alert_awaits_its_answer_during_a_gap(void **stat
     assert_int_equal(w.sent.n, 2);
 }
 
+static void answer_from_view(struct str token, struct arena *a)
+{
+    struct str body = arena_fmt(a, "{\"force\":true,\"viewed\":\"" STR_FMT "\"}", STR_ARG(token));
+
+    assert_answer(&w, answer(0, "ack", body.p), 200, "");
+}
+
+/* One alert is silenced while the view is shown, and another one joins afterward. */
+static void check_view_of(uint64_t listed)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct str token;
+
+    run(8 * MS_PER_S);
+    for (uint64_t fp = 2; fp <= listed + 1; fp++)
+        fire(fp);
+    send_row(listed + 1, true, ",\"suppressed\":\"silence:1\"");
+    token = viewed_token(global_of_world(&w), newest(&w), a);
+    run(MS_PER_S);
+    send_row(listed + 1, true, "");
+    fire(listed + 2);
+    restart();
+    answer_from_view(token, a);
+    assert_int_equal(newest(&w)->new_alerts.n, 2);
+    resolve(listed + 1, false);
+    resolve(listed + 2, false);
+    run(WINDOW_MS);
+    assert_int_equal(w.sent.n, 1);
+}
+
+static void an_answer_covers_exactly_the_alerts_in_its_view(void **state UNUSED)
+{
+    check_view_of(2);
+}
+
+static void a_view_of_many_alerts_uses_cursors(void **state UNUSED)
+{
+    check_view_of(90);
+}
+
+static void an_invalid_view_covers_no_later_alert(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct firing_set future = {0};
+
+    run(8 * MS_PER_S);
+    stream_cursors_add(&future.rows, STR(UUID_A),
+                       &(struct stream_position){.epoch = 1, .cursor = 99});
+    answer_from_view(firing_token_write(a, &future), a);
+    firing_set_clear(&future);
+    fire(2);
+    answer_from_view(STR("cut-off"), a);
+    run(30 * MS_PER_S);
+    assert_int_equal(messages_with("new_alerts:1"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -341,6 +399,9 @@ int main(void)
         TEST(a_new_firing_starts_a_finished_policy_again),
         TEST(the_backlog_of_an_older_edge_shows_a_long_gap),
         TEST(a_page_for_a_second_alert_awaits_its_answer_during_a_gap),
+        TEST(an_answer_covers_exactly_the_alerts_in_its_view),
+        TEST(a_view_of_many_alerts_uses_cursors),
+        TEST(an_invalid_view_covers_no_later_alert),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

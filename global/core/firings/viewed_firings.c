@@ -1,0 +1,93 @@
+#include "global/core/firings/viewed_firings.h"
+
+#include "common/core/escalation/firing_token.h"
+#include "global/core/firings/ack_coverage.h"
+#include "global/core/incident/page_gate.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+
+struct str viewed_token(const struct global *g, const struct incident *i, struct arena *a)
+{
+    struct firing_set set = {0};
+    struct str token = STR_EMPTY;
+    const struct member *m;
+
+    if (i->resolved || incident_suppressed(g, i))
+        return STR_EMPTY;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        const struct firing f = member_firing(m);
+
+        if (set.listed.n == LISTED_EPISODES_MAX)
+            break;
+        if (!member_is_left_out(m) && !member_is_in_set(g, m, &set))
+            (void)firing_set_add(&set, &f);
+    }
+    if (m == NULL)
+        token = firing_token_write(a, &set);
+    /* As in a message, cursors stand for a large set. */
+    if (token.n == 0 && set.listed.n > 0) {
+        set.listed.n = 0;
+        set.omits_wall_ms = node_now(g).wall_ms;
+        incident_snapshot_cursors(i, &set.rows);
+        token = firing_token_write(a, &set);
+    }
+    firing_set_clear(&set);
+    return token;
+}
+
+/* Cursors beyond the received rows would cover future alerts. */
+static bool has_received(const struct incident *i, const struct stream_cursors *rows)
+{
+    struct stream_cursors received = {0};
+    bool ret;
+
+    incident_snapshot_cursors(i, &received);
+    ret = stream_cursors_has_all(&received, rows);
+    stream_cursors_clear(&received);
+    return ret;
+}
+
+static bool was_viewed(const struct global *g, const struct incident *i, const struct member *m,
+                       const struct firing_set *viewed)
+{
+    if (member_is_left_out(m) || !(m->holds_open || member_is_in_gap(g, i, m)))
+        return false;
+    return member_is_in_set(g, m, viewed);
+}
+
+void viewed_add(const struct global *g, const struct incident *i, struct str token,
+                struct firing_set *ret)
+{
+    struct firing_set viewed = {0};
+    const struct member *m;
+
+    if (token.n == 0)
+        return;
+    firing_token_read(token, &viewed);
+    viewed.omits_wall_ms = clamp_i64(viewed.omits_wall_ms, 1, node_now(g).wall_ms);
+    if (viewed.rows.n > 0 && has_received(i, &viewed.rows))
+        (void)firing_set_merge(
+            ret, &(struct firing_set){.rows = viewed.rows, .omits_wall_ms = viewed.omits_wall_ms});
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        const struct firing f = member_firing(m);
+
+        if (!was_viewed(g, i, m, &viewed))
+            continue;
+        if (ret->listed.n < LISTED_EPISODES_MAX)
+            (void)firing_set_add(ret, &f);
+        else
+            stream_cursors_add_row(&ret->rows, str_from(f.stream), f.last.epoch, f.last.episode);
+    }
+    firing_set_clear(&viewed);
+}
+
+bool viewed_has_any(const struct global *g, const struct incident *i, struct str token)
+{
+    struct firing_set found = {0};
+    bool ret;
+
+    viewed_add(g, i, token, &found);
+    ret = found.listed.n > 0;
+    firing_set_clear(&found);
+    return ret;
+}
