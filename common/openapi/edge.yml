@@ -192,6 +192,7 @@ paths:
       x-permission: view
       parameters:
         - $ref: "#/components/parameters/state"
+        - $ref: "#/components/parameters/withSuppressed"
         - $ref: "#/components/parameters/team"
         - $ref: "#/components/parameters/site"
         - $ref: "#/components/parameters/incidentSearch"

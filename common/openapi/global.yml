@@ -148,6 +148,7 @@ paths:
       x-permission: view
       parameters:
         - $ref: "#/components/parameters/state"
+        - $ref: "#/components/parameters/withSuppressed"
         - $ref: "#/components/parameters/team"
         - $ref: "#/components/parameters/site"
         - $ref: "#/components/parameters/incidentSearch"
@@ -254,6 +255,7 @@ paths:
                 comment: *text
                 force: {type: boolean, description: Required if the page of the link is outdated.}
                 viewed: {type: string, description: "With a link key, the `viewed` value of the displayed incident. The answer also covers those alerts."}
+                skip_suppressed: {type: boolean, description: Makes a global node respond with status 409 if the incident is suppressed.}
   /api/v1/incidents/{id}/snooze:
     post:
       <<: *action
@@ -319,7 +321,12 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: {type: object, properties: {comment: *text, force: {type: boolean, description: Required if an alert is still firing.}}}
+            schema:
+              type: object
+              properties:
+                comment: *text
+                force: {type: boolean, description: Required if an alert is still firing.}
+                skip_suppressed: {type: boolean, description: Makes a global node respond with status 409 if the incident is suppressed.}
   /api/v1/incidents/acts:
     post:
       operationId: applyBulkAction
@@ -1063,9 +1070,12 @@ paths:
                 properties:
                   v: *v
                   triggered: *integer
+                  triggered_suppressed: {type: integer, description: The triggered incidents that are suppressed.}
                   acknowledged: *integer
-                  teams: {type: array, items: {type: object, properties: {name: *text, triggered: *integer, acknowledged: *integer}}}
-                  sites: {type: array, items: {type: object, properties: {name: *text, triggered: *integer, acknowledged: *integer}}}
+                  teams: &named_counts
+                    type: array
+                    items: {type: object, properties: {name: *text, triggered: *integer, triggered_suppressed: *integer, acknowledged: *integer}}
+                  sites: *named_counts
   /api/v1/me:
     get:
       operationId: getProfile

@@ -8,10 +8,12 @@ import { banner, button, dialog, field, sentence } from "./ui.js";
 /**
  * @typedef {import("./incident_table.js").Row} Row
  * @typedef {{action: keyof typeof DONE, total: number, unconfirmed: number, failures: {title: string, reason: string}[],
- *   shown?: boolean}} Result
+ *   skipped?: number, shown?: boolean}} Result
  */
 
 const DONE = { ack: "Acknowledged", snooze: "Snoozed", resolve: "Resolved", reassign: "Reassigned", note: "Added the note to" };
+// These actions skip a suppressed incident, because it would not page when its suppression ends.
+const ANSWERS = new Set(["ack", "snooze", "resolve"]);
 const PARALLEL_REQUESTS = 5; // A browser opens six connections to a node, and refreshes need one of them.
 /** @type {Set<string>} */
 const selected = new Set();
@@ -81,16 +83,16 @@ export function selectionColumn(redraw) {
  * @param {object} body
  */
 async function applyToAll(action, incidents, body) {
+  const isAnswer = ANSWERS.has(action), queue = incidents.filter(i => !(isAnswer && i.suppressed));
   /** @type {Result} */
-  const result = { action, total: incidents.length, unconfirmed: 0, failures: [] };
-  const queue = [...incidents];
+  const result = { action, total: queue.length, skipped: incidents.length - queue.length, unconfirmed: 0, failures: [] };
   /** @type {ApiError | undefined} */
   let fatal; // Set if further requests would fail too, because the node is unreachable or the session has ended.
   const work = async () => {
     for (let incident = queue.shift(); incident; incident = queue.shift()) {
       try {
         if (fatal) throw fatal;
-        const response = await callApi(`api/v1/incidents/${encodeURIComponent(incident.id)}/${action}`, body);
+        const response = await callApi(`api/v1/incidents/${encodeURIComponent(incident.id)}/${action}`, isAnswer ? { ...body, skip_suppressed: true } : body);
         if (response.effective === false) result.unconfirmed++;
         selected.delete(incident.id);
       } catch (e) {
@@ -102,7 +104,7 @@ async function applyToAll(action, incidents, body) {
   lastResult = undefined;
   await Promise.all(Array.from({ length: PARALLEL_REQUESTS }, work));
   const reason = result.failures[0]?.reason || "";
-  if (result.failures.filter(failure => failure.reason === reason).length === result.total) throw fatal || new Error(sentence(reason));
+  if (reason && result.failures.filter(failure => failure.reason === reason).length === result.total) throw fatal || new Error(sentence(reason));
   lastResult = result;
 }
 
@@ -175,9 +177,10 @@ function failureList(failures) {
 /** Reports the result of the last bulk action. */
 export function bulkResult() {
   if (!lastResult) return [];
-  const { action, total, unconfirmed, failures } = lastResult;
+  const { action, total, skipped, unconfirmed, failures } = lastResult;
   const result = banner(failures.length || unconfirmed ? "warning" : "fine",
     `${DONE[action]} ${failures.length ? `${total - failures.length} of ` : ""}${count(total, "incident")}.`,
+    skipped ? ` Skipped ${count(skipped, "suppressed incident")}. To respond to a suppressed incident, open it.` : "",
     unconfirmed ? ` For ${count(unconfirmed, "incident")}, the change has not reached all nodes yet${action === "note" ? "" : ", so another page may still be sent"}.` : "",
     ...(failures.length ? [` The action failed for ${count(failures.length, "incident")}:`, failureList(failures)] : []));
   result.id = "bulk-result";

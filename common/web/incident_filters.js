@@ -59,11 +59,12 @@ export async function loadChoices(onLoad) {
  * @param {import("./incident_table.js").Counts} counts
  */
 export function stateTabs(asked, counts) {
-  /** @type {[keyof typeof counts, string][]} */
+  /** @type {["open" | "triggered" | "acknowledged" | "resolved", string][]} */
   const states = [["open", "Open"], ["triggered", "Triggered"], ["acknowledged", "Acknowledged"], ["resolved", "Resolved"]];
+  const shown = { ...counts, triggered: counts.triggered - (counts.triggered_suppressed || 0) };
   // An edge does not list resolved incidents.
   const result = tabs(states.filter(([state]) => !edge || state !== "resolved").map(([state, text]) => ({
-    text, count: counts[state], current: state === (asked.get("state") || "open"), href: listAddress(asked, { state: state === "open" ? "" : state }) })));
+    text, count: shown[state], current: state === (asked.get("state") || "open"), href: listAddress(asked, { state: state === "open" ? "" : state }) })));
   result.classList.add("incident-tabs");
   return result;
 }

@@ -8,7 +8,8 @@ import { button, person, severityBadge, stateBadge, table } from "./ui.js";
 /**
  * @typedef {import("./incident.js").Incident & {summary?: string, responder_names?: string[], folded?: number,
  *   denied?: Record<string, string>}} Row
- * @typedef {{open: number, triggered: number, acknowledged: number, resolved: number, unacknowledged: number, suppressed: number}} Counts
+ * @typedef {{open: number, triggered: number, acknowledged: number, resolved: number, unacknowledged: number, suppressed: number,
+ *   triggered_suppressed?: number}} Counts
  * @typedef {{incidents: Row[], matching: number, folded?: number, counts: Counts, denied?: Record<string, string>,
  *   standby?: boolean, idle?: string}} Listing
  * @typedef {(work: () => Promise<unknown>) => unknown} Run

@@ -143,7 +143,8 @@ function render() {
  * @returns {Promise<HTMLElement[]>}
  */
 export async function incidents(asked, run) {
-  const address = location.hash, filters = { state: asked.get("state") || "open", ...filtersOf(asked) };
+  const address = location.hash, state = asked.get("state") || "open";
+  const filters = { state, ...(state === "triggered" ? { suppressed: "false" } : {}), ...filtersOf(asked) };
   const groupBy = (!edge && asked.get("group_by")) || "", query = { ...filters, ...(groupBy ? { group_by: groupBy } : {}) };
   const page = !groupBy && /^[1-9]\d{0,5}$/.test(asked.get("page") || "") ? Number(asked.get("page")) : 1;
   const listing = await loadIncidents({ ...filters, fold: "true", limit: String(groupBy ? 1 : PAGE_SIZE), offset: String((page - 1) * PAGE_SIZE) });

@@ -5,12 +5,21 @@ import { badge } from "./ui.js";
 /** @typedef {{triggered: number, acknowledged: number}} Count */
 /** @typedef {Count & {of: (kind: "team" | "site", name: string) => Count}} OpenCounts */
 
+/**
+ * A suppressed incident needs no response, so it does not count as triggered.
+ * @param {Count & {triggered_suppressed?: number}} c
+ * @returns {Count}
+ */
+function shown(c) {
+  return { triggered: c.triggered - (c.triggered_suppressed || 0), acknowledged: c.acknowledged };
+}
+
 /** @returns {Promise<OpenCounts>} */
 export async function loadOpenCounts() {
   /** @type {Count & Record<"teams" | "sites", (Count & {name: string})[]>} */
-  const { triggered, acknowledged, teams, sites } = await callApi("api/v1/incident-counts");
-  const byName = { team: new Map(teams.map(c => [c.name, c])), site: new Map(sites.map(c => [c.name, c])) };
-  return { triggered, acknowledged, of: (kind, name) => byName[kind].get(name) || { triggered: 0, acknowledged: 0 } };
+  const { teams, sites, ...all } = await callApi("api/v1/incident-counts");
+  const byName = { team: new Map(teams.map(c => [c.name, shown(c)])), site: new Map(sites.map(c => [c.name, shown(c)])) };
+  return { ...shown(all), of: (kind, name) => byName[kind].get(name) || { triggered: 0, acknowledged: 0 } };
 }
 
 /**

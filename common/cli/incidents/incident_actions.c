@@ -415,7 +415,8 @@ static const struct cli_option matching_options[] = {
     "You can shorten an ID to its first six or more characters. Instead of IDs,\n" \
     "you can use matchers, --team or --site to select open incidents. Matchers\n" \
     "select the incidents that have a matching firing alert. The command then\n" \
-    "lists the incidents and asks for confirmation, unless you use --yes."
+    "lists the incidents and asks for confirmation, unless you use --yes. To\n" \
+    "acknowledge, snooze or resolve a suppressed incident, you must use its ID."
 
 static const struct cli_command commands[] = {
     {

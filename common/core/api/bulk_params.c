@@ -79,6 +79,7 @@ static int parse_params(struct json_object *o, struct bulk_params *ret, struct a
     if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
         return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
     ret->state = incident_verb_find(ret->act)->bulk_state;
+    ret->skips_suppressed = STR_IS_ONE_OF(ret->act, "ack", "snooze", "resolve");
     if (with != NULL)
         ret->with =
             arena_str(a, str_from(json_object_to_json_string_ext(with, JSON_C_TO_STRING_PLAIN)));

@@ -18,6 +18,8 @@ struct bulk_params {
     struct str with; /* The request body for the action on each incident. May be empty. */
     uint64_t most;
     bool dry_run;
+    /* M9: the action is an answer, which would keep a suppressed alert from paging later. */
+    bool skips_suppressed;
 
     /* Private to bulk_params.c. */
     struct json_object *body, *only;

@@ -46,6 +46,7 @@ int incident_query_parse(struct str query, struct arena *a, struct incident_quer
                                    .mine = http_param_bool(&p, "mine", false),
                                    .subteams = http_param_bool(&p, "subteams", false),
                                    .by_priority = order.n > 0 && str_eq_c(order, "priority"),
+                                   .hides_suppressed = !http_param_bool(&p, "suppressed", true),
                                    .fold = http_param_bool(&p, "fold", false),
                                    .permissions = http_param_bool(&p, "permissions", false)};
     if (search.n > INCIDENT_SEARCH_MAX)
@@ -58,6 +59,11 @@ bool incident_query_has_state(const struct incident_query *q, const char *state)
 {
     return q->state.n == 0 || str_eq_c(q->state, state) ||
            (str_eq_c(q->state, "open") && strcmp(state, "resolved") != 0);
+}
+
+bool incident_query_has_group(const struct incident_query *q, enum incident_group group)
+{
+    return !q->hides_suppressed || group != GROUP_SUPPRESSED;
 }
 
 bool incident_query_finds(const struct incident_query *q, struct buf *text)
@@ -98,6 +104,7 @@ void incident_counts_add(struct incident_counts *c, const char *state, enum inci
         c->resolved++;
     c->unacknowledged += group == GROUP_UNACKNOWLEDGED;
     c->suppressed += group == GROUP_SUPPRESSED;
+    c->triggered_suppressed += group == GROUP_SUPPRESSED && strcmp(state, "triggered") == 0;
 }
 
 void incident_counts_put(struct json_writer *w, const struct incident_counts *c)
@@ -105,5 +112,6 @@ void incident_counts_put(struct json_writer *w, const struct incident_counts *c)
     json_key(w, "counts");
     JSON_OBJECT(w, KV("open", c->triggered + c->acknowledged), KV("triggered", c->triggered),
                 KV("acknowledged", c->acknowledged), KV("resolved", c->resolved),
-                KV("unacknowledged", c->unacknowledged), KV("suppressed", c->suppressed));
+                KV("unacknowledged", c->unacknowledged), KV("suppressed", c->suppressed),
+                KV("triggered_suppressed", c->triggered_suppressed));
 }

@@ -15,6 +15,7 @@ struct incident_query {
     struct str search;                     /* In lower case. */
     struct str folded_under;
     bool mine, subteams, by_priority, fold, permissions;
+    bool hides_suppressed;
     uint64_t offset;
     uint64_t limit; /* 0 if the request has no limit. */
 };
@@ -30,12 +31,14 @@ enum incident_group {
 struct incident_counts {
     uint64_t triggered, acknowledged, resolved;
     uint64_t unacknowledged, suppressed; /* The sizes of these groups. */
+    uint64_t triggered_suppressed;
 };
 
 MUST_CHECK int incident_query_parse(struct str query, struct arena *a, struct incident_query *ret,
                                     struct err *err);
 /* Returns whether the query selects incidents in this state. */
 bool incident_query_has_state(const struct incident_query *q, const char *state);
+bool incident_query_has_group(const struct incident_query *q, enum incident_group group);
 /* Returns whether `text` contains every word of the search. Converts `text` to lower case. */
 bool incident_query_finds(const struct incident_query *q, struct buf *text);
 /* Returns whether the incident at this position of the list, counted from 0, is returned. */

@@ -7,6 +7,8 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
+#include "global/core/incident/standing.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
@@ -77,14 +79,16 @@ size_t bulk_actions_count(const struct global *g)
 
 /* ---- Selecting incidents ---- */
 
-static bool has_matching_alert(const struct incident *i, const struct matchers *matchers)
+static bool has_matching_alert(const struct incident *i, const struct bulk_params *w)
 {
     const struct member *m;
 
     if (i->system != NULL)
-        return matchers_match(matchers, i->system->labels);
+        return matchers_match(&w->matchers, i->system->labels);
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->holds_open && matchers_match(matchers, m->s.labels))
+        if (w->skips_suppressed && member_is_left_out(m))
+            continue;
+        if (m->holds_open && matchers_match(&w->matchers, m->s.labels))
             return true;
     }
     return false;
@@ -100,8 +104,9 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (i->resolved || (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) ||
             (w->site.n > 0 && !incident_has_site(i, w->site)) ||
-            !bulk_params_allow(w, incident_id(i), incident_state(i)) ||
-            !has_matching_alert(i, &w->matchers))
+            !bulk_params_allow(w, incident_id(i), incident_state(i)) || !has_matching_alert(i, w))
+            continue;
+        if (w->skips_suppressed && incident_suppressed(g, i))
             continue;
         if (n < BULK_INCIDENTS_MAX)
             ret[n] = i;

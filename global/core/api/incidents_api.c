@@ -11,6 +11,7 @@
 #include "global/core/firings/viewed_firings.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/force_resolve.h"
 #include "global/core/lifecycle/write_confirmation.h"
@@ -153,7 +154,7 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
     if (json_view_parse(r->body, out_arena(out), &o, &err) < 0 ||
         (o != NULL && o->kind != JSON_NULL && o->kind != JSON_OBJECT) ||
         JSON_GET(o, &err, INTO("comment", &ret->comment), INTO("force", &ret->force),
-                 INTO("viewed", &ret->viewed)) < 0)
+                 INTO("viewed", &ret->viewed), INTO("skip_suppressed", &ret->skip_suppressed)) < 0)
         out_reply_error(out, r->id, 400, "invalid request body: %s",
                         err.text[0] != '\0' ? err.text : "it must be a JSON object");
     else if (ret->comment.n > COMMENT_MAX)
@@ -200,6 +201,19 @@ static struct answer_scope scope_of(const struct global *g, const struct engine_
                                      viewed_has_any(g, i, body->viewed) ? body->viewed : STR_EMPTY};
 }
 
+/* M9: only a deliberate answer to one incident applies while it is suppressed. Responds with an
+ * error and returns false for any other. */
+static bool check_suppression(const struct global *g, const struct engine_request *r,
+                              const struct incident *i, const struct incident_request *body,
+                              struct out *out)
+{
+    if (!body->skip_suppressed || i->resolved || !incident_suppressed(g, i))
+        return true;
+    out_reply_error(out, r->id, 409,
+                    "skipped because the incident is suppressed; open it to respond anyway");
+    return false;
+}
+
 /* Returns whether this node may acknowledge the incident, and responds with an error if not. */
 static bool check_may_acknowledge(struct global *g, const struct engine_request *r,
                                   const struct incident *i, const struct incident_request *body,
@@ -213,6 +227,8 @@ static bool check_may_acknowledge(struct global *g, const struct engine_request 
         out_reply_error(out, r->id, 409, "the incident is already resolved");
         return false;
     }
+    if (!check_suppression(g, r, i, body, out))
+        return false;
     if (outdated != NULL) {
         out_reply_error(out, r->id, 409,
                         "the incident %s after your page; use the force option to respond anyway",
@@ -322,6 +338,8 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
     if (!incident_request_parse(r, &body, out))
         return;
     if (!check_paging_node_reachable(g, r, i, out))
+        return;
+    if (!check_suppression(g, r, i, &body, out))
         return;
     if (i->resolved) {
         out_reply_error(out, r->id, 409, "the incident is already resolved");

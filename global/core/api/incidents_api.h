@@ -12,6 +12,7 @@ struct incident_request { /* The parsed body of an ack, unack or resolve request
     struct str comment;
     struct str viewed; /* See viewed_firings.h. */
     bool force;
+    bool skip_suppressed; /* The client is answering many incidents one by one. */
 };
 
 /* Parses the body of an ack, unack or resolve request. Responds with 400 and returns false if the

@@ -5,6 +5,7 @@
 #include "common/core/api/http_params.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/listing/incident_list.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
@@ -15,7 +16,7 @@
 
 struct count {
     const char *name; /* Borrowed from an incident. */
-    uint64_t triggered, acknowledged;
+    uint64_t triggered, acknowledged, triggered_suppressed;
     uint64_t incidents, need_response; /* For a group. */
     UT_hash_handle hh;
 };
@@ -34,15 +35,17 @@ static struct count *count_of(struct count **table, const char *name, struct are
     return c;
 }
 
-static void increment(struct count *c, bool acknowledged)
+static void increment(struct count *c, bool acknowledged, bool suppressed)
 {
     c->acknowledged += acknowledged;
     c->triggered += !acknowledged;
+    c->triggered_suppressed += !acknowledged && suppressed;
 }
 
 static void put_count(struct json_writer *w, const struct count *c)
 {
-    JSON_PUT(w, KV("triggered", c->triggered), KV("acknowledged", c->acknowledged));
+    JSON_PUT(w, KV("triggered", c->triggered), KV("acknowledged", c->acknowledged),
+             KV("triggered_suppressed", c->triggered_suppressed));
 }
 
 static void put_table(struct json_writer *w, const char *key, const struct count *table)
@@ -164,15 +167,16 @@ void incident_counts_get(struct global *g, const struct engine_request *r, struc
     struct buf b;
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        bool acknowledged;
+        bool acknowledged, suppressed;
 
         if (i->resolved)
             continue;
         acknowledged = incident_acked(i);
-        increment(&all, acknowledged);
-        increment(count_of(&teams, i->team_name, a), acknowledged);
+        suppressed = incident_suppressed(g, i);
+        increment(&all, acknowledged, suppressed);
+        increment(count_of(&teams, i->team_name, a), acknowledged, suppressed);
         for (size_t n = 0; n < i->sites.n; n++)
-            increment(count_of(&sites, i->sites.v[n], a), acknowledged);
+            increment(count_of(&sites, i->sites.v[n], a), acknowledged, suppressed);
     }
     json_begin(&w, &b);
     json_put_i64(&w, "v", 1);

@@ -241,7 +241,8 @@ struct incident_listing incident_list_build(const struct global *g, const struct
             entry.low_urgency = incident_is_low_urgency(g, i);
             entry.severity = incident_severity(g, i);
         }
-        if (incident_query_has_state(q, incident_state(i)))
+        if (incident_query_has_state(q, incident_state(i)) &&
+            incident_query_has_group(q, entry.group))
             list.v[list.n++] = entry;
     }
     list.matching = list.n;

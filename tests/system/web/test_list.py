@@ -83,7 +83,7 @@ def test_the_api_filters_counts_and_sorts(world: Installation) -> None:
     assert world.titles("urgency=low") == ["BackupLate"]
     assert world.titles("q=PGDATA++disk+fra1") == world.titles(f"q={world.one('diskfull')['id'][:10]}") == ["DiskFull"]
     assert world.listing("state=resolved&team=network")["counts"] == {
-        "open": 3, "triggered": 3, "acknowledged": 0, "resolved": 0, "unacknowledged": 1, "suppressed": 2}
+        "open": 3, "triggered": 3, "acknowledged": 0, "resolved": 0, "unacknowledged": 1, "suppressed": 2, "triggered_suppressed": 2}
     assert (world.one("diskfull")["summary"], world.one("diskfull")["responder_names"]) == ("Volume pgdata is 97% full", ["carol"])
     for query in ("state=x", "urgency=x", "order=x", "offset=-1", "limit=0", "q=" + "x" * 201, "permissions=true&limit=101"):
         assert "error" in world.listing(query), query

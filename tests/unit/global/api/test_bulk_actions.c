@@ -184,6 +184,32 @@ static void harmless_extra_fields_are_ignored(void **state UNUSED)
     world_clear(&w);
 }
 
+static void only_an_answer_by_id_applies_to_a_suppressed_incident(void **state UNUSED)
+{
+    struct world w;
+
+    three_incidents(&w);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .name = "Quiet", .suppressed = "silence:1");
+    assert_answer(&w, web(&w, "GET", "/api/v1/incidents", "state=triggered", ""), 200,
+                  "\"matching\":4");
+    assert_answer(&w, web(&w, "GET", "/api/v1/incidents", "suppressed=false", ""), 200,
+                  "\"matching\":3");
+    assert_answer(&w, web(&w, "GET", "/api/v1/incident-counts", "", ""), 200,
+                  "\"triggered\":4,\"acknowledged\":0,\"triggered_suppressed\":1");
+    assert_answer(&w,
+                  post_bulk_action(&w, "{\"act\":\"resolve\",\"site\":\"fra1\",\"dry_run\":true}"),
+                  200, "\"matching\":3");
+    assert_answer(&w, post_bulk_action(&w, "{\"act\":\"note\",\"site\":\"fra1\",\"dry_run\":true}"),
+                  200, "\"matching\":4");
+    (void)post_bulk_action(&w, "{\"act\":\"ack\",\"site\":\"fra1\"}");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", "{\"skip_suppressed\":true}"), 409,
+                  "suppressed");
+    assert_int_equal(count_acked(&w), 3);
+    (void)incident_request(&w, newest(&w), "ack", "");
+    assert_int_equal(count_acked(&w), 4);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -193,6 +219,7 @@ int main(void)
         cmocka_unit_test(invalid_or_oversized_requests_are_rejected),
         cmocka_unit_test(a_misnamed_restriction_is_rejected),
         cmocka_unit_test(harmless_extra_fields_are_ignored),
+        cmocka_unit_test(only_an_answer_by_id_applies_to_a_suppressed_incident),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
