@@ -145,6 +145,7 @@ class Phone(browser.Browser):
     def shows(self, listing: Any) -> None:
         """Waits until the rows and all counts equal those in the API's response."""
         counts, titles = listing["counts"], [i["title"] for i in listing["incidents"]]
+        counts = counts | {"triggered": counts["triggered"] - counts["triggered_suppressed"]}
         states = ["open", "triggered", "acknowledged"] + ([] if "standby" in listing else ["resolved"])
         wait_for(f"{titles} and {counts}", PATIENCE_S, lambda: self.run(ROWS) == titles and self.run(TABS) == [
             [state, str(counts[state])] for state in states])
@@ -209,6 +210,18 @@ def test_inhibited_incidents_are_folded_and_a_refresh_keeps_the_selection(world:
     phone.until("1 of 3 selected")
     assert phone.run(ROWS) == ["LinkDown", "HostDown", "HostDown"] and "Inhibited by LinkDown" in phone.text()
     assert phone.run("return document.getElementById('filter').value") == "unsent"
+
+
+def test_suppressed_incidents_are_neither_listed_as_triggered_nor_answered_in_bulk(world: Installation, phone: Phone) -> None:
+    phone.visit(f"{world.url('g1')}/#/incidents?state=triggered&q=hostdown", "bob")
+    phone.until("No triggered incidents match")
+    phone.open(f"{world.url('g1')}/#/home")
+    wait_for("the count on Home", PATIENCE_S, lambda: "● 4 · Home" in phone.run("return document.title"))
+    phone.visit(f"{world.url('g1')}/#/incidents?q=hostdown", "bob")
+    phone.press("#select-all")
+    phone.press("#bulk-ack")
+    phone.until("Skipped 2 suppressed incidents")
+    assert world.titles("state=acknowledged") == []
 
 
 @long_form
