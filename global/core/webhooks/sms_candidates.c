@@ -226,6 +226,16 @@ const char *site_that_may_text(const struct global *g)
     return NULL;
 }
 
+/* M3: when a new alert dips, a notice repeats the earlier acknowledgement, although the page for
+ * that alert still needs its reply. */
+static bool has_unanswered_new_alert(const struct global *g, const struct incident *i,
+                                     const struct recipients *c)
+{
+    const struct message_ref latest = {.user = paged_as(i, c)};
+
+    return incident_has_ack(i) && answer_covers_more(g, i, answer_scope(g, i, latest));
+}
+
 bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
                         const struct recipients *c, struct arena *a)
 {
@@ -250,7 +260,9 @@ bool is_reply_ambiguous(const struct global *g, const struct incident *meant, ui
             (other.page_ms > recent_ms && !was_acked_by(i, user)))
             return true;
     }
-    return own.notice_ms > page_ms || site_that_may_text(g) != NULL;
+    if (own.notice_ms > page_ms && (digest != 0 || !has_unanswered_new_alert(g, meant, c)))
+        return true;
+    return site_that_may_text(g) != NULL;
 }
 
 void add_candidate(struct candidates *c, struct incident *i, struct arena *a)
