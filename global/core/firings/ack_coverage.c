@@ -3,22 +3,15 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "global/core/config/config.h"
-#include "global/core/config/local_time.h"
-#include "global/core/config/people.h"
-#include "global/core/config/policy_reach.h"
-#include "global/core/config/schedule.h"
 #include "global/core/firings/ends.h"
 #include "global/core/firings/older_releases.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
-#include "global/core/oncall/overrides.h"
 #include "global/core/sites/reported_alerts.h"
 
 /* Alerts from a backlog wait at least this long, because their ack may be in the same backlog. */
 #define CATCH_UP_MS (10 * MS_PER_S)
-
-/* ---- coverage ---- */
 
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
 {
@@ -179,43 +172,6 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
         facts_add_known_rows(&i->facts, &inherited.rows);
     firing_set_clear(&inherited);
     incident_changed(g, i);
-}
-
-/* ---- laps for new alerts ---- */
-
-/* Returns whether any of the schedules in `by` has the person on call at `wall_ms`. */
-static bool was_on_call(const struct global *g, const struct reach *by, const struct person *p,
-                        int64_t wall_ms, struct arena *a)
-{
-    struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
-
-    VEC_EACH (&by->schedules, const struct schedule *, s) {
-        struct shift shift = schedule_at(*s, overrides_of(g, *s, a), wall_ms, zones);
-
-        if (people_set_has(&shift.people, p))
-            return true;
-    }
-    return false;
-}
-
-const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i)
-{
-    const struct ack *last = ack_list_last(&i->acks);
-    const struct person *p =
-        last != NULL ? global_config_find_user(node_config(g), str_from(last->user)) : NULL;
-    struct reach by = {0};
-    struct arena *a CLEARED_ARENA = NULL;
-    bool shift_ended;
-
-    if (p == NULL)
-        return NULL;
-    a = arena_new(0);
-    reach_add_policy(&by, i->team);
-    reach_add_policy(&by, node_config(g)->root); /* Root's policy runs after the team's policy. */
-    shift_ended = was_on_call(g, &by, p, last->at_wall_ms, a) &&
-                  !was_on_call(g, &by, p, node_now(g).wall_ms, a);
-    reach_clear(&by);
-    return shift_ended ? NULL : p;
 }
 
 bool ack_coverage_is_complete(const struct incident *i)

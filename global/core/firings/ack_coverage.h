@@ -6,8 +6,8 @@
  * if the rule sets `ack_covers: incident`.
  *
  * Alerts that no ack covers are collected for NEW_ALERTS_WAIT_MS. Then `decide` starts a
- * new lap, unless the previous lap for new alerts was too recent. The first round of that lap pages
- * only the user who acknowledged, and then the policy restarts. Once the new alerts have resolved,
+ * new lap, unless the previous lap for new alerts was too recent. That lap may page the user who
+ * acknowledged before the policy restarts (M4). Once the new alerts have resolved,
  * an ack from an earlier lap applies again. */
 #pragma once
 
@@ -17,7 +17,6 @@ struct ack;
 struct global;
 struct incident;
 struct member;
-struct person;
 struct stream;
 
 /* Clears the member's coverage state. Call it before the member leaves its incident. */
@@ -43,11 +42,6 @@ int64_t new_alert_since_mono(const struct global *g, const struct member *m);
  * firing that has waited longest. */
 void new_alert_begin_wait(const struct global *g, const struct member *m, int64_t *firing_ms,
                           int64_t *incident_ms);
-/* Returns the user to page first for new alerts, which is the user who acknowledged last. Returns
- * NULL if the lap should start directly with the policy. That is the case if global.yml has no such
- * user, or if the user was on call when acknowledging and the shift has since ended, so that the
- * current on-call engineer is woken instead. */
-const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i);
 /* Returns whether the acks cover all firing alerts, including the suppressed ones other than
  * bystanders. */
 bool ack_coverage_is_complete(const struct incident *i);
