@@ -287,7 +287,8 @@ static void a_new_firing_starts_a_finished_policy_again(void **state UNUSED)
     run(MS_PER_MIN);
     fire(2);
     restart();
-    run(2 * WINDOW_MS);
+    /* M2: a firing that returns is not new before it has lasted for reopen_window. */
+    run(WINDOW_MS - MS_PER_S);
     assert_int_equal(w.sent.n, 4);
 }
 
