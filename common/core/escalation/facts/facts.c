@@ -56,33 +56,6 @@ void facts_start_spacing(struct incident_facts *f, struct now now)
 
 /* ---- merging ---- */
 
-static bool has_same_team(const struct incident_facts *a, const struct incident_facts *b)
-{
-    return str_eq(str_from(a->team_name), str_from(b->team_name));
-}
-
-/* Each node chooses the first team from its own configuration, so that choice is not compared. */
-static int holder_cmp(const struct incident_facts *a, const struct incident_facts *b)
-{
-    if (a->owner.n != b->owner.n || a->owner.n == 0)
-        return COMPARE(a->owner.n, b->owner.n);
-    return has_same_team(a, b) && strcmp(a->owner.user, b->owner.user) == 0
-               ? 0
-               : strcmp(a->owner.by, b->owner.by);
-}
-
-/* M4: a new holder begins a new run, so the steps under an earlier holder do not count. */
-int facts_step_cmp(const struct incident_facts *a, const struct incident_facts *b)
-{
-    int order = holder_cmp(a, b);
-
-    if (order != 0)
-        return order;
-    if (a->at.lap == b->at.lap && (a->at.step < 0) != (b->at.step < 0))
-        return a->at.step < 0 ? -1 : 1;
-    return position_cmp(&a->at, &b->at);
-}
-
 static unsigned merge_step(struct incident_facts *f, const struct incident_facts *other, int order)
 {
     unsigned lap = f->at.lap, changes;
@@ -120,9 +93,10 @@ static unsigned merge_messages(struct incident_facts *f, const struct incident_f
 
 unsigned facts_merge(struct incident_facts *f, const struct incident_facts *other, struct now now)
 {
-    unsigned changes = holder_cmp(other, f) > 0 ? SHARED_OWNER : 0;
+    unsigned changes =
+        shared_incident_holder_cmp(&other->shared, &f->shared) > 0 ? SHARED_OWNER : 0;
     unsigned gaps = f->ends.gaps, spaced_runs = f->new_alerts.rounds;
-    int order = facts_step_cmp(other, f);
+    int order = shared_incident_step_cmp(&other->shared, &f->shared);
 
     VEC_EACH (&other->actions, const struct incident_action, d)
         changes |= facts_add_action(f, d) ? SHARED_PAGES : 0;

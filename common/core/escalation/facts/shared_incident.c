@@ -238,10 +238,31 @@ void ack_list_count_firing(struct ack_list *l, struct firing_answers by, int cha
 
 /* ---- the owner and the step ---- */
 
+static bool has_same_team(const struct shared_incident *a, const struct shared_incident *b)
+{
+    return str_eq(str_from(a->team_name), str_from(b->team_name));
+}
+
+/* Each node chooses the first team from its own configuration, so that choice is not compared. */
+int shared_incident_holder_cmp(const struct shared_incident *a, const struct shared_incident *b)
+{
+    if (a->owner.n != b->owner.n || a->owner.n == 0)
+        return COMPARE(a->owner.n, b->owner.n);
+    return has_same_team(a, b) && strcmp(a->owner.user, b->owner.user) == 0
+               ? 0
+               : strcmp(a->owner.by, b->owner.by);
+}
+
+/* M4: a new holder begins a new run, so the steps under an earlier holder do not count. */
 int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b)
 {
-    return a->owner.n != b->owner.n ? COMPARE(a->owner.n, b->owner.n)
-                                    : position_cmp(&a->at, &b->at);
+    int order = shared_incident_holder_cmp(a, b);
+
+    if (order != 0)
+        return order;
+    if (a->at.lap == b->at.lap && (a->at.step < 0) != (b->at.step < 0))
+        return a->at.step < 0 ? -1 : 1;
+    return position_cmp(&a->at, &b->at);
 }
 
 static void copy_step(struct shared_incident *to, const struct shared_incident *from)

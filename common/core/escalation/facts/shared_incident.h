@@ -169,7 +169,9 @@ enum {
 /* Merges another copy into `s`, and returns the changes. It has no other effect. The merge is
  * commutative, associative and idempotent, apart from the order within lists. */
 unsigned shared_incident_merge(struct shared_incident *s, const struct shared_incident *other);
-/* Compares the steps of two copies. Every step under a later owner counts as later. */
+/* Returns 0 if two copies have the same holder, and otherwise orders their reassignments. */
+int shared_incident_holder_cmp(const struct shared_incident *a, const struct shared_incident *b);
+/* Orders the steps of two copies, at both tiers. A merge keeps the later step. */
 int shared_incident_step_cmp(const struct shared_incident *a, const struct shared_incident *b);
 /* Initializes a zeroed structure. */
 void shared_incident_init(struct shared_incident *s);
