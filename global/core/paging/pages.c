@@ -134,16 +134,10 @@ bool page_is_owed(const struct global *g, const struct incident *i, const struct
  * unacknowledged, it is therefore marked as a possible duplicate. */
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out)
 {
-    /* An acknowledgement cancels neither the pages for unanswered responder requests, nor a request
-     * in flight, whose result belongs in the timeline. */
-    bool is_ack = cause != NULL && strcmp(cause, "acked") == 0;
     struct page *p, *next;
 
-    TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!is_ack ||
-            (request_of_page(&i->facts, &p->reason) == NULL && !outbox_is_in_flight(&p->outgoing)))
-            drop_page(g, p, cause, out);
-    }
+    TAILQ_FOREACH_SAFE (p, &i->pages, link, next)
+        drop_page(g, p, cause, out);
     if (out != NULL && incident_acked(i) && !requests_wait(&i->facts))
         cancel_mail_retries(g, i, out);
 }
