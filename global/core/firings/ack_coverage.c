@@ -77,14 +77,14 @@ bool member_is_in_gap(const struct global *g, const struct incident *i, const st
 }
 
 bool ack_coverage_lacks_any(const struct global *g, const struct incident *i,
-                            const struct firing_set *firings)
+                            const struct firing_set *firings, bool counts_suppressed)
 {
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->covered || !(m->holds_open || member_is_in_gap(g, i, m)))
             continue;
-        if (member_is_in_set(g, m, firings))
+        if ((counts_suppressed || !member_is_left_out(m)) && member_is_in_set(g, m, firings))
             return true;
     }
     return false;

@@ -34,7 +34,7 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 bool member_is_in_gap(const struct global *g, const struct incident *i, const struct member *m);
 /* Returns whether any of the firings is unanswered, including those that are in a gap. */
 bool ack_coverage_lacks_any(const struct global *g, const struct incident *i,
-                            const struct firing_set *firings);
+                            const struct firing_set *firings, bool counts_suppressed);
 
 /* Returns when the wait of NEW_ALERTS_WAIT_MS begins for an alert that has just become new. */
 int64_t new_alert_since_mono(const struct global *g, const struct member *m);

@@ -58,7 +58,7 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     a->message_wall_ms = scope.sent_wall_ms;
     a->gaps = i->ends.gaps;
     a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&i->acks) &&
-                      ack_coverage_lacks_any(g, i, &a->firings);
+                      ack_coverage_lacks_any(g, i, &a->firings, false);
     a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
     /* An earlier message does not answer the current page about new alerts. */
     a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
@@ -137,7 +137,7 @@ bool answer_covers_more(const struct global *g, const struct incident *i, struct
 {
     if (scope.message == NULL || scope.outdated != NULL)
         return false;
-    return ack_coverage_lacks_any(g, i, &scope.message->firings);
+    return ack_coverage_lacks_any(g, i, &scope.message->firings, true);
 }
 
 bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user)
