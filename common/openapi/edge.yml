@@ -248,6 +248,7 @@ paths:
                   denied: {type: object, description: The error message for each action that your role does not allow., additionalProperties: *text}
                   you: *text
                   by_link: *boolean
+                  viewed: {type: string, description: "With a link key, an opaque token for the firing alerts that are not suppressed."}
                   standby: {type: boolean, description: False if the site has left standby. The edge then accepts actions only through links.}
         404: *error
         409: *conflict
@@ -259,6 +260,15 @@ paths:
       description: >-
         The status is 202 if the other edges will ignore the action because this edge has no signing key. In that case, repeat the request
         on each edge. The status is also 202 for a link that is used after standby, because the edge has yet to forward the action.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                comment: *text
+                viewed: {type: string, description: "With a link key, the `viewed` value of the displayed incident. The answer also covers those alerts."}
+                skip_suppressed: {type: boolean, description: Makes the edge respond with status 409 if the incident is suppressed.}
   /api/v1/incidents/{id}/snooze:
     post: &snooze
       <<: *action
