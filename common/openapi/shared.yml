@@ -953,7 +953,7 @@ components:
         - {enum: [superseded], description: A later occurrence of the incident replaced this occurrence.}
         - {enum: [site affected], description: A site reported its first alert for the incident.}
         - {enum: [severity, threshold], description: "The severity increased, or the number of affected sites reached `on_sites`."}
-        - {enum: [new alerts], description: New alerts joined the incident after an acknowledgement.}
+        - {enum: [new alerts], description: New alerts in the incident caused a page.}
         - {enum: [owner], description: The owning team changed.}
         - {enum: [step, exhausted], description: "An escalation step ran, or the escalation policy ended."}
         - {enum: [deferred], description: The escalation is waiting for support hours.}
@@ -1113,7 +1113,7 @@ components:
         In a follow-up notification, the reason equals the event, with two exceptions. A `reopened` event has `firing_again`, and a
         `resolved` event has `fires_again` if a new occurrence has already opened.
       anyOf:
-        - {title: "`step`", description: An escalation step started.}
+        - {title: "`step`", description: "An escalation step started, or new alerts have replaced those in the earlier pages."}
         - {title: "`suppression_ended`", description: "A silence or an inhibition ended, so the current step is paged again."}
         - {title: "`ack_ended`", description: The acknowledgement timed out or was removed.}
         - {title: "`shift_change`", description: The recipient came on call while the incident was unacknowledged.}
