@@ -26,12 +26,17 @@ class Release(NamedTuple):
     def programs(self) -> str:
         return os.path.join(os.environ["RELEASED"], self.commit, "build")
 
+    def precedes(self, commit: str) -> bool:
+        commits = [release.commit for release in RELEASES]
+        return commits.index(self.commit) < commits.index(commit)
+
     def is_built(self) -> bool:
         return all(os.path.exists(os.path.join(self.programs, name)) for name in PROGRAMS)
 
 
 RELEASES = [Release("d703e0e", needs_downgrade=True), Release("bb1f43ce", needs_downgrade=False),
-            Release("f9fec7c1", needs_downgrade=False), Release("dcfee7e4", needs_downgrade=False)]
+            Release("f9fec7c1", needs_downgrade=False), Release("dcfee7e4", needs_downgrade=False),
+            Release("13c7daae", needs_downgrade=False)]
 # The releases whose programs the tests run. test_stores.py opens the databases of all releases without their programs.
 RUN = RELEASES if os.environ.get("TOCSIN_LONG") == "1" else RELEASES[-1:]
 

@@ -26,8 +26,8 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
     with both_tiers(directory, programs=programs, digests=False) as worlds:
         def record(tier: str, setup: str, callers: Iterable[str] = OLD_CALLERS) -> None:
             for method, path in routes(tier):
-                is_missing = release.commit in ("bb1f43ce", "f9fec7c1") and f"{method} {path}" in LATE_ROUTES
-                is_missing |= path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/")  # No release has these routes.
+                is_missing = release.precedes("dcfee7e4") and f"{method} {path}" in LATE_ROUTES
+                is_missing |= release.precedes("13c7daae") and (path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/"))
                 if not is_missing and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
