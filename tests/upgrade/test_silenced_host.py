@@ -1,0 +1,108 @@
+"""A silenced host pages when its silence ends, although another host was acknowledged and has recovered (M9).
+
+The current version records the acknowledgement, and a node of the release must not apply it to the silenced host.
+"""
+
+import datetime
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+from cluster import Receiver, request, wait_for
+from one_phone import as_yaml, hosts_of
+from released import Release
+from test_nodes import ALERTMANAGER_YML, GLOBAL_YML, PATIENCE_S, Mixed
+
+SITE = "ams1"
+
+
+class TwoHosts(Mixed):
+    """The edge runs the release, and both global nodes begin with the current version."""
+
+    def __init__(self, folder: Path, release: Release) -> None:
+        super().__init__(folder, release)
+        self.sites, self.upgraded = {SITE: ["e1"]}, {"g1", "g2"}
+        self.receiver = Receiver(self.port("receiver"), self.path("rows.jsonl"))
+        self.federation_extra = as_yaml(
+            duty={"lease": "10s", "heartbeat": "1s"}, receivers=[{"name": "local", "webhook_configs": [{"url": "@RECEIVER@/standby"}]}],
+            standby={"steps": [{"notify": [{"receiver": "local"}], "delay": "1h"}]})
+
+    def launch(self) -> tuple[str, str]:
+        """Returns the node with paging duty, and its peer."""
+        self.make_pki()
+        self.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+        self.start_all()
+        holder = wait_for("paging duty", PATIENCE_S, lambda: self.duty_holder(SITE))
+        return holder, "g2" if holder == "g1" else "g1"
+
+    def close(self) -> None:
+        self.stop()
+        self.receiver.close()
+
+    def post(self, host: str, firing: bool = True) -> None:
+        ends = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=firing)
+        labels = {"alertname": "HostDown", "severity": "critical", "host": host}
+        assert self.post_alerts(SITE, "e1", [{"labels": labels, "endsAt": ends.isoformat()}]) == 200
+
+    def messages(self, path: str, event: str = "page") -> list[Any]:
+        bodies = (row["body"] for row in self.receiver.pages() if row["path"] == path)
+        return [body for body in bodies if body["tocsin"]["title"] == "HostDown" and body["tocsin"]["event"] == event]
+
+    def answer_the_other_host(self, node: str) -> None:
+        """db1 is silenced. db2 pages, is acknowledged at the node, and recovers."""
+        silence = {"matchers": [{"name": "host", "value": "db1", "isRegex": False}], "createdBy": "a", "comment": "b",
+                   "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2100-01-01T00:00:00Z"}
+        assert request(self.edge_url(SITE, "e1") + "/api/v2/silences", silence)[0] == 200
+        self.post("db1")
+        self.post("db2")
+        path = "/api/v1/incidents/" + wait_for("the page for db2", PATIENCE_S, lambda: self.messages("/pager"))[0]["tocsin"]["incident"]
+        assert self.ask(node, f"{path}/ack", {})[0] in (200, 202)
+        running = [name for name in self.globals if name in self.processes]
+        wait_for("the acknowledgement", PATIENCE_S, lambda: all(self.states(name).get("HostDown") == "acknowledged" for name in running))
+        self.post("db2", firing=False)
+        wait_for("the recovery", PATIENCE_S, lambda: all("resolved" in str(self.ask(name, path)[1]["members"]) for name in running))
+
+    def end_silence_and_expect_page(self, path: str) -> None:
+        before, api = len(self.messages(path)), self.edge_url(SITE, "e1") + "/api/v2"
+        assert request(f"{api}/silence/{request(f'{api}/silences')[1][0]['id']}", method="DELETE")[0] == 200
+        wait_for("the page for db1", PATIENCE_S, lambda: {"db1"} in map(hosts_of, self.messages(path)[before:]))
+
+
+@pytest.fixture(name="c")
+def make_site(tmp_path: Path, release: Release) -> Iterator[TwoHosts]:
+    if release.precedes("13c7daae"):
+        pytest.skip("the acknowledgements of this release do not list firings")
+    with closing(TwoHosts(tmp_path, release)) as c:
+        yield c
+
+
+@pytest.mark.parametrize("takes_over", [False, True], ids=["watches", "takes_over"])
+def test_with_a_global_peer_of_the_release(c: TwoHosts, takes_over: bool) -> None:
+    holder, peer = c.launch()
+    c.change_version(peer)
+    c.answer_the_other_host(holder)
+    if takes_over:
+        c.kill(holder)
+        wait_for("the failover", PATIENCE_S, lambda: c.duty_holder(SITE) == peer)
+    c.end_silence_and_expect_page("/pager")
+
+
+def test_after_a_rollback_that_follows_the_resolved_notification(c: TwoHosts) -> None:
+    holder, peer = c.launch()
+    c.answer_the_other_host(holder)
+    wait_for("the resolved notification", PATIENCE_S, lambda: c.messages("/pager", "resolved"))
+    c.change_version(peer)
+    c.kill(holder)
+    wait_for("the failover", PATIENCE_S, lambda: c.duty_holder(SITE) == peer)
+    c.end_silence_and_expect_page("/pager")
+
+
+@pytest.mark.parametrize("notified", [False, True], ids=["in_the_gap", "after_the_notification"])
+def test_with_an_edge_of_the_release_on_standby(c: TwoHosts, notified: bool) -> None:
+    c.answer_the_other_host(c.launch()[0])
+    if notified:
+        wait_for("the resolved notification", PATIENCE_S, lambda: c.messages("/pager", "resolved"))
+    c.cut(SITE)
+    c.end_silence_and_expect_page("/standby")
