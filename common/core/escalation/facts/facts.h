@@ -32,7 +32,10 @@ struct incident_facts {
 
 /* Returns a positive number if a merge keeps the step of `a`, and 0 if `a` and `b` have the same
  * step. */
-int facts_step_cmp(const struct incident_facts *a, const struct incident_facts *b);
+static inline int facts_step_cmp(const struct incident_facts *a, const struct incident_facts *b)
+{
+    return shared_incident_step_cmp(&a->shared, &b->shared);
+}
 /* Returns the node that made the last change of the holder, or "". */
 const char *facts_owner_node(const struct incident_facts *f);
 /* Returns whether the user was paged for the incident, which lets them respond without a role. */
