@@ -188,8 +188,22 @@ static void end_separate_answer(struct standby_incident *i, struct standby_firin
     f->joined_mono_ms = max_i64(f->joined_mono_ms, ended_ms);
 }
 
+/* The snooze also ends for an alert in a gap, which the record's answer would otherwise cover. */
+static void review_earlier_snooze(const struct review *v, struct standby_incident *i,
+                                  struct standby_firing *f)
+{
+    const struct standby_earlier_snooze *snooze = standby_snoozes_find(i, f->fp);
+
+    if (snooze == NULL)
+        return;
+    if (snooze->ends_mono_ms > v->now.mono_ms)
+        v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, snooze->ends_mono_ms);
+    else if (ack_list_snooze(&i->facts.acks) == NULL) /* No later snooze has extended it. */
+        end_separate_answer(i, f, snooze->ends_mono_ms);
+}
+
 static bool apply_earlier_snooze(const struct review *v, struct standby_incident *i,
-                                 struct standby_firing *f, struct candidate *c)
+                                 const struct standby_firing *f, struct candidate *c)
 {
     const struct standby_earlier_snooze *snooze = standby_snoozes_find(i, f->fp);
     struct standby_separate_answer a = {.exists = true, .is_snooze = true};
@@ -199,11 +213,7 @@ static bool apply_earlier_snooze(const struct review *v, struct standby_incident
     a.ends_mono_ms = snooze->ends_mono_ms;
     memcpy(a.by, snooze->ack.by, sizeof(a.by));
     c->global.ack = NULL;
-    if (hold_answered(v, i, c, &a))
-        return true;
-    if (ack_list_snooze(&i->facts.acks) == NULL) /* Otherwise a later snooze has extended it. */
-        end_separate_answer(i, f, a.ends_mono_ms);
-    return false;
+    return hold_answered(v, i, c, &a);
 }
 
 /* M3, R6: the facts' answers all end together. A global answer stays out of them if another global
@@ -555,6 +565,7 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
         STANDBY_EACH_FIRING (i, f) {
             if (i->resolved_mono_ms != 0 && !f->suppressed)
                 review_missed_episode(&v, i, f);
+            review_earlier_snooze(&v, i, f);
             f->seen = false;
         }
         i->seen = STANDBY_NOTHING_SEEN;

@@ -181,6 +181,24 @@ static void numbers_order_only_steps_that_were_taken_together(void **state UNUSE
     }
 }
 
+static void older_releases_read_an_ack_beside_a_snooze_as_that_snooze(void **state UNUSED)
+{
+    struct standby_record r = {.id = "a",
+                               .ack = {.id = "b", .timeout_ms = 5, .legacy_snooze_ms = 70}};
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_object *o = NULL;
+    struct json_writer w;
+
+    json_begin(&w, &b);
+    standby_record_write(&w, &r, STR_EMPTY);
+    assert_int_equal(json_parse_object(json_end(&w), &o, NULL), 0);
+    assert_contains(b.p, "\"ack_timeout_ms\":70,\"ack_snoozed\":true");
+    assert_int_equal(standby_record_read(o, STANDBY_READER_GLOBAL, (struct now){0}, &r, NULL, NULL),
+                     0);
+    assert_true(!r.ack.snoozed && r.ack.timeout_ms == 5 && r.ack.legacy_snooze_ms == 70);
+    json_object_put(o);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +209,7 @@ int main(void)
         cmocka_unit_test(ages_take_precedence_over_timestamps),
         cmocka_unit_test(writes_back_the_page_that_it_read),
         cmocka_unit_test(numbers_order_only_steps_that_were_taken_together),
+        cmocka_unit_test(older_releases_read_an_ack_beside_a_snooze_as_that_snooze),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -71,6 +71,28 @@ static void a_later_snooze_extends_or_deliberately_shortens_a_snooze(void **stat
     }
 }
 
+static void a_snooze_ends_during_a_gap_of_its_host(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    page_first_host(&w, key);
+    act(&w, "snooze", FOR("2m"));
+    run(&w, 10 * MS_PER_S);
+    fire(&w, HOST("b"), true);
+    assert_paged(&w, 3 * MS_PER_S, "sms@0 ");
+    act(&w, "ack", "");
+    fire(&w, HOST("a"), false);
+    assert_paged(&w, 3 * MS_PER_MIN, "");
+    fire(&w, HOST("c"), true);
+    await_link(&w, 3 * MS_PER_S, key);
+    assert_int_equal(answer(&w, 0, key), 200);
+    run(&w, 10 * MS_PER_S);
+    fire(&w, HOST("a"), true);
+    assert_host_pages_at(&w, "a", wall_ms(&w));
+    teardown(&w);
+}
+
 static void global_answers_end_separately_for_each_host(void **state UNUSED)
 {
     static const char *const second[] = {"", ",\"snooze_ms\":120000,\"only_extends\":true"};
@@ -157,6 +179,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snooze_belongs_to_its_own_host),
         cmocka_unit_test(a_later_snooze_extends_or_deliberately_shortens_a_snooze),
+        cmocka_unit_test(a_snooze_ends_during_a_gap_of_its_host),
         cmocka_unit_test(global_answers_end_separately_for_each_host),
         cmocka_unit_test(a_host_does_not_join_a_run_whose_hosts_have_recovered),
         cmocka_unit_test(the_first_step_is_paged_when_only_unnamed_hosts_remain),
