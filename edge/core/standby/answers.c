@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
+#include "common/core/escalation/firing_token.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/messages.h"
@@ -149,30 +150,44 @@ static void summarize(const struct edge *e, struct standby_incident *i, struct n
     }
 }
 
+struct answer_scope {
+    const struct message_fact *message; /* NULL if the answer refers to no known message. */
+    struct firing_set viewed;           /* What the link's view listed, according to the client. */
+};
+
+static bool was_viewed(const struct edge *e, const struct standby_firing *f,
+                       const struct answer_scope *scope)
+{
+    struct firing firing = standby_firing_identity(e, f);
+
+    return !f->ended && !f->suppressed && firing_set_has(&scope->viewed, &firing);
+}
+
 /* M9: an answer without a message covers suppressed firings only if the incident has no others. */
 static bool is_in_answer(const struct edge *e, const struct standby_incident *i,
-                         const struct standby_firing *f, const struct firing_set *named)
+                         const struct standby_firing *f, const struct answer_scope *scope)
 {
     struct firing firing = standby_firing_identity(e, f);
 
     if (f->ended)
         return false;
-    if (named != NULL)
-        return firing_set_has(named, &firing);
+    if (scope->message != NULL)
+        return firing_set_has(&scope->message->firings, &firing) || was_viewed(e, f, scope);
     return !f->suppressed || (i->firing.n == 0 && standby_is_shown_as_open(i));
 }
 
 /* M3: an answer to further firings leaves the earlier snoozes alone. Any other snooze replaces
  * them. */
 static void review_snoozes(const struct edge *e, struct standby_incident *i,
-                           struct standby_ack *ack, const struct firing_set *named, struct now now)
+                           struct standby_ack *ack, const struct answer_scope *scope,
+                           struct now now)
 {
     const struct ack *snooze = ack_list_snooze(&i->facts.acks);
     bool adds_firing = false;
 
     STANDBY_EACH_FIRING (i, f) {
         if (ack->snoozed ? standby_firing_is_unanswered(f) : !f->covered)
-            adds_firing |= is_in_answer(e, i, f, named);
+            adds_firing |= is_in_answer(e, i, f, scope);
     }
     if (adds_firing && snooze != NULL)
         standby_snoozes_keep(i, snooze, now);
@@ -196,16 +211,19 @@ static void describe_snoozes(struct standby_incident *i)
 
 void standby_answer_accept(const struct edge *e, struct standby_incident *i,
                            struct standby_ack *ack, const struct standby_message_ref *message,
-                           struct now now)
+                           struct str viewed, struct now now)
 {
     const struct message_fact *named = message != NULL ? standby_message_find(i, *message) : NULL;
+    struct answer_scope scope = {.message = named};
 
-    review_snoozes(e, i, ack, named != NULL ? &named->firings : NULL, now);
+    firing_token_read(viewed, &scope.viewed);
+    review_snoozes(e, i, ack, &scope, now);
     record_own(e, i, ack, now);
     describe_snoozes(i);
+    STANDBY_EACH_FIRING (i, f)
+        f->covered |= message == NULL ? is_in_answer(e, i, f, &scope) : was_viewed(e, f, &scope);
+    firing_set_clear(&scope.viewed);
     if (message == NULL) {
-        STANDBY_EACH_FIRING (i, f)
-            f->covered |= is_in_answer(e, i, f, NULL);
         /* The edge may know the firings only from a peer's page. */
         if (i->seen.involved == 0 && i->facts.messages.n > 0)
             named = &i->facts.messages.v[i->facts.messages.n - 1];

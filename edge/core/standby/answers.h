@@ -7,6 +7,7 @@
 #pragma once
 
 #include "common/base/now.h"
+#include "common/base/str.h"
 
 struct alert;
 struct edge;
@@ -27,10 +28,11 @@ bool standby_answers_import(const struct edge *e, struct standby_incident *i,
                             const struct standby_verdict *from, struct now now);
 /* Ends the answers that the global tier has ended. */
 void standby_answers_import_ends(const struct edge *e, struct standby_incident *i);
-/* Records a user's answer at this edge and the firings that it covers. `message` may be NULL. */
+/* Records a user's answer at this edge and the firings that it covers. `message` may be NULL.
+ * `viewed` is the token of the view from which the user answered it, or "". */
 void standby_answer_accept(const struct edge *e, struct standby_incident *i,
                            struct standby_ack *ack, const struct standby_message_ref *message,
-                           struct now now);
+                           struct str viewed, struct now now);
 /* Updates f->covered from what the peers have sent, and the firing IDs that they are sent. `a` is
  * NULL during a gap. */
 void standby_ack_review_firing(const struct edge *e, struct standby_incident *i,

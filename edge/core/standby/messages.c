@@ -21,8 +21,8 @@ static int64_t omits_wall_ms(const struct standby_incident *i)
     return omits ? wall_ms : 0;
 }
 
-static void add_firing_alerts(const struct edge *e, const struct standby_incident *i,
-                              struct firing_set *set)
+void standby_name_firings(const struct edge *e, const struct standby_incident *i,
+                          struct firing_set *set)
 {
     const struct spool *spool = uplink_spool(edge_uplink(e));
     struct stream_position at = {.epoch = spool_epoch(spool)};
@@ -60,7 +60,7 @@ int64_t standby_message_record(struct edge *e, struct standby_incident *i,
     if (firings != NULL)
         (void)firing_set_merge(&m.firings, firings);
     else
-        add_firing_alerts(e, i, &m.firings);
+        standby_name_firings(e, i, &m.firings);
     /* Retries and repeats share one record, so that they do not displace other messages. */
     if (latest != NULL && firing_set_eq(&latest->firings, &m.firings)) {
         m.sent_wall_ms = latest->sent_wall_ms;

@@ -23,6 +23,9 @@ struct standby_message_ref {
     int64_t sent_wall_ms; /* 0 stands for the latest message. */
 };
 
+/* Fills the empty set with the unsuppressed firing alerts. */
+void standby_name_firings(const struct edge *e, const struct standby_incident *i,
+                          struct firing_set *set);
 /* Records a message that is being sent, and returns the time by which its link identifies it. The
  * message names `firings`, or all unsuppressed alerts if that is NULL. */
 int64_t standby_message_record(struct edge *e, struct standby_incident *i,

@@ -1,5 +1,6 @@
 #include "edge/core/standby_api/actions.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/text/search.h"
 #include "common/core/api/cors.h"
 #include "common/core/api/response.h"
@@ -38,7 +39,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     (void)snprintf(ack.id, sizeof(ack.id), "%016lx%016lx", rand_u64(&s->rand), rand_u64(&s->rand));
     str_copy(ack.by, sizeof(ack.by), a->user);
     str_copy(ack.comment, sizeof(ack.comment), a->comment);
-    standby_answer_accept(e, i, &ack, a->has_message ? &a->message : NULL, now);
+    standby_answer_accept(e, i, &ack, a->has_message ? &a->message : NULL, a->viewed, now);
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->seen.pageable = 0;
@@ -104,6 +105,22 @@ static bool check_state(const struct edge *e, const struct standby_verb *verb,
     return false;
 }
 
+static bool read_scope(const struct engine_request *r, struct str body, struct standby_action *a,
+                       struct out *out)
+{
+    const struct json_view *o = NULL;
+    struct err err;
+
+    if (body.n == 0)
+        return true;
+    if (json_view_parse_object(body, out_arena(out), &o, &err) == 0 &&
+        JSON_GET(o, &err, INTO("viewed", &a->viewed),
+                 INTO("skip_suppressed", &a->skips_suppressed)) == 0)
+        return true;
+    out_reply_error(out, r->id, 400, "invalid request body: %s", err.text);
+    return false;
+}
+
 bool standby_action_read(struct edge *e, const struct standby_verb *verb,
                          const struct engine_request *r, struct str body, struct now now,
                          struct standby_action *ret, struct out *out)
@@ -115,6 +132,8 @@ bool standby_action_read(struct edge *e, const struct standby_verb *verb,
     *ret = (struct standby_action){.verb = verb, .user = r->who.user};
     if (!authorize_action(e, r, out) ||
         !request_read_comment(r->id, body, verb->min, verb->max, &ret->comment, out))
+        return false;
+    if (standby_action_is_answer(ret) && !read_scope(r, body, ret, out))
         return false;
     if (verb->snoozes && snooze_parse_request(body, now.wall_ms, &ret->snooze_ms, &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
@@ -139,6 +158,8 @@ enum standby_answer_status standby_action_check(const struct edge *e,
 {
     const struct message_fact *m = a->has_message ? standby_message_find(i, a->message) : NULL;
 
+    if (a->skips_suppressed && i->firing.n == 0 && standby_is_shown_as_open(i))
+        return STANDBY_ANSWER_SUPPRESSED;
     /* M9: the message is about the incident that has resolved, and not about its bystanders. */
     if (a->has_message && i->shows_bystanders && i->has_fired)
         return STANDBY_ANSWER_ENDED;

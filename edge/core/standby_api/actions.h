@@ -18,12 +18,15 @@ struct standby_action {
     int64_t snooze_ms; /* The duration of a snooze, or 0 for other actions. */
     bool has_message;  /* The action answers a page or a digest. */
     struct standby_message_ref message;
+    struct str viewed;     /* The token of the link's view (firing_token.h), or "". */
+    bool skips_suppressed; /* The user has not chosen this incident individually. */
 };
 
 enum standby_answer_status {
     STANDBY_ANSWER_OK,
-    STANDBY_ANSWER_UNKNOWN, /* This edge has no record of the message. */
-    STANDBY_ANSWER_ENDED    /* All firings that the answer would cover have ended. */
+    STANDBY_ANSWER_UNKNOWN,    /* This edge has no record of the message. */
+    STANDBY_ANSWER_SUPPRESSED, /* The action skips an incident with only suppressed alerts. */
+    STANDBY_ANSWER_ENDED       /* All firings that the answer would cover have ended. */
 };
 
 /* Returns the action with this name, such as "ack", or NULL if an edge does not support it. */

@@ -6,6 +6,7 @@
 #include "common/core/api/http_params.h"
 #include "common/core/api/incident_query.h"
 #include "common/core/api/response.h"
+#include "common/core/escalation/firing_token.h"
 #include "common/core/escalation/snooze.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/suppression_changes.h"
@@ -500,6 +501,16 @@ static void write_escalation(const struct edge *e, const struct standby_incident
     json_close_object(w);
 }
 
+static void write_viewed(const struct edge *e, const struct standby_incident *i, struct arena *a,
+                         struct json_writer *w)
+{
+    struct firing_set set = {0};
+
+    standby_name_firings(e, i, &set);
+    json_put_nonempty(w, "viewed", firing_token_write(a, &set));
+    firing_set_clear(&set);
+}
+
 static void show_incident(struct edge *e, const struct standby *s, const struct standby_incident *i,
                           const struct engine_request *r, struct now now, struct out *out)
 {
@@ -512,7 +523,9 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
     if (s->on)
         write_escalation(e, i, now, w);
     JSON_PUT(w, KV("you", r->who.user), kv_bool("by_link", s->by_link), kv_bool("standby", s->on));
-    if (!s->by_link)
+    if (s->by_link)
+        write_viewed(e, i, out_arena(out), w);
+    else
         write_denied(r, out_arena(out), w);
     write_idle(e, s, now, out_arena(out), w);
     out_reply_json(out, r->id, 200, json_finish(w));
@@ -538,6 +551,11 @@ static void handle_action(struct edge *e, struct standby_incident *i,
         out_reply_error(out, r->id, 409,
                         "the alerts in this notification have resolved; use the link in a more "
                         "recent notification, or log in");
+        break;
+    case STANDBY_ANSWER_SUPPRESSED:
+        out_reply_error(out, r->id, 409,
+                        "the incident was skipped because all its alerts are suppressed; open the "
+                        "incident to acknowledge it");
         break;
     case STANDBY_ANSWER_OK:
         standby_action_apply(e, i, &action, now, out);

@@ -231,9 +231,9 @@ static UNUSED const struct driver_reply *request_as(struct world *w, size_t i, c
     "  - {notify: [{receiver: sms, user: ann_b}], delay: 5m}\n" \
     "  - {notify: [{receiver: boss}], delay: 10m}\n"
 
-static UNUSED const struct driver_reply *request_with_key(struct world *w, size_t i,
-                                                          const char *key, const char *method,
-                                                          const char *id, const char *verb)
+static UNUSED const struct driver_reply *send_with_key(struct world *w, size_t i, const char *key,
+                                                       const char *method, const char *id,
+                                                       const char *verb, const char *body)
 {
     struct driver *d = cluster_net_node(w->net, i);
     char path[120], query[512];
@@ -245,8 +245,17 @@ static UNUSED const struct driver_reply *request_with_key(struct world *w, size_
                                          .listener = LISTENER_WEB,
                                          .method = str_from(method),
                                          .path = str_from(path),
-                                         .query = str_from(query)};
+                                         .query = str_from(query),
+                                         .content_type = STR("application/json"),
+                                         .body = str_from(body)};
     driver_step(d, &in);
     run(w, 100);
     return driver_reply(d, in.request.id);
+}
+
+static UNUSED const struct driver_reply *request_with_key(struct world *w, size_t i,
+                                                          const char *key, const char *method,
+                                                          const char *id, const char *verb)
+{
+    return send_with_key(w, i, key, method, id, verb, "");
 }

@@ -125,6 +125,28 @@ static void a_digest_is_complete_if_the_first_page_was_already_answered(void **s
     teardown(&w);
 }
 
+static void a_digest_answers_a_second_host_during_its_gap(void **state UNUSED)
+{
+    static const char second[] = "A\",\"instance\":\"b";
+    struct world w;
+    char path[64];
+
+    start_storm(&w);
+    (void)request_as(&w, 0, "bob", "POST", INCIDENTS "/acts",
+                     "{\"act\":\"ack\",\"matchers\":[\"alertname=A\"]}");
+    fire(&w, second, true);
+    for (int n = 0; n < 1000 && w.pages[0] == '\0'; n++)
+        run(&w, 100);
+    digest_path(&w, "/ack", path);
+    fire(&w, second, false);
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    assert_contains(request_as(&w, 0, "bob", "POST", path, "")->body.p,
+                    "\"already_acknowledged\":0");
+    fire(&w, second, true);
+    assert_paged(&w, 10 * MS_PER_MIN, "");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +155,7 @@ int main(void)
         cmocka_unit_test(a_bulk_acknowledgement_cancels_the_queued_pages),
         cmocka_unit_test(a_digest_names_new_incidents_first),
         cmocka_unit_test(a_digest_is_complete_if_the_first_page_was_already_answered),
+        cmocka_unit_test(a_digest_answers_a_second_host_during_its_gap),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -174,6 +174,32 @@ static void the_first_step_is_paged_when_only_unnamed_hosts_remain(void **state 
     }
 }
 
+static void an_answer_covers_the_hosts_that_its_view_listed(void **state UNUSED)
+{
+    for (size_t edge = 0; edge < 2; edge++) {
+        char key[KEY_MAX], body[600];
+        const char *field;
+        struct world w;
+
+        page_first_host(&w, key);
+        fire(&w, HOST("b"), true);
+        run(&w, 8 * MS_PER_S);
+        field = strstr(request_with_key(&w, 0, key, "GET", incident(), "")->body.p, "\"viewed\"");
+        assert_non_null(field);
+        (void)snprintf(body, sizeof(body), "{%.*s}", (int)strcspn(field, ",}"), field);
+        fire(&w, HOST("c"), true);
+        assert_int_equal(
+            send_with_key(&w, edge, key, "POST", incident(), "/ack", "{\"viewed\":1}")->status,
+            400);
+        assert_int_equal(send_with_key(&w, edge, key, "POST", incident(), "/ack", body)->status,
+                         200);
+        assert_paged(&w, 10 * MS_PER_S, "sms@0 ");
+        fire(&w, HOST("c"), false);
+        assert_paged(&w, QUIET_MS, "");
+        teardown(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -183,6 +209,7 @@ int main(void)
         cmocka_unit_test(global_answers_end_separately_for_each_host),
         cmocka_unit_test(a_host_does_not_join_a_run_whose_hosts_have_recovered),
         cmocka_unit_test(the_first_step_is_paged_when_only_unnamed_hosts_remain),
+        cmocka_unit_test(an_answer_covers_the_hosts_that_its_view_listed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

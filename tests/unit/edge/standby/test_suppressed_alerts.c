@@ -129,9 +129,13 @@ static void only_an_answer_by_id_covers_a_silenced_incident(void **state UNUSED)
 {
     for (int by_id = 0; by_id <= 1; by_id++) {
         struct world w;
+        char path[80];
 
         start_standby(&w, FEDERATION LINKED);
         (void)fire_silenced_hosts(&w, 1);
+        (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", incident());
+        assert_int_equal(
+            request_as(&w, 0, "bob", "POST", path, "{\"skip_suppressed\":true}")->status, 409);
         if (by_id)
             act(&w, "ack", "");
         else
