@@ -484,10 +484,29 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
+/* M1: an isolated edge may have missed the resolve that ended the answered firing, and then reports
+ * a known answer for the next firing too. Only a snooze of the same incident covers that (M3). */
+static bool is_for_ended_firing(const struct global *g, struct incident *i, const struct member *m,
+                                const struct standby_report *d)
+{
+    struct str id = str_from(d->r.ack.id);
+    const struct ack *a = ack_find(i, id);
+    struct incident *previous;
+
+    if (d->ack_mono_ms >= m->firing.earlier_ended_mono_ms)
+        return false;
+    if (a != NULL)
+        return a->snooze_ms == 0;
+    previous = incident_before(g, i->dedup_key, i->generation);
+    return previous != NULL && ack_find(previous, id) != NULL;
+}
+
 static bool apply_answer(struct global *g, struct incident *i, const struct member *m,
                          const struct standby_report *d, struct out *out)
 {
     if (!fired_before_ack(g, m, d) || is_outdated(m) || may_be_for_previous(g, i, m, d))
+        return false;
+    if (is_for_ended_firing(g, i, m, d))
         return false;
     if (!standby_ack_awaits_backlog(g, m, d, out_arena(out)))
         return cover_member(g, i, m, d, out);
