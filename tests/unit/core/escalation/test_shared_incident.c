@@ -175,6 +175,15 @@ static void the_merge_loses_no_ack_revocation_or_step(void **state)
     }
 }
 
+static void the_step_of_a_discarded_holder_never_wins(void **state UNUSED)
+{
+    const struct shared_incident kept = {.owner = {.n = 1, .by = "b", .user = "bob"}};
+    const struct shared_incident discarded = {.owner = {.n = 1, .by = "a", .user = "ann"},
+                                              .at.step = 2};
+
+    assert_true(shared_incident_step_cmp(&kept, &discarded) > 0);
+}
+
 static void rows_and_mirrors_survive_a_round_trip(void **state)
 {
     (void)state;
@@ -197,6 +206,7 @@ int main(void)
         cmocka_unit_test(the_merge_is_associative),
         cmocka_unit_test(the_merge_is_idempotent),
         cmocka_unit_test(the_merge_loses_no_ack_revocation_or_step),
+        cmocka_unit_test(the_step_of_a_discarded_holder_never_wins),
         cmocka_unit_test(rows_and_mirrors_survive_a_round_trip),
     };
 
