@@ -133,7 +133,7 @@ bool standby_action_read(struct edge *e, const struct standby_verb *verb,
     if (!authorize_action(e, r, out) ||
         !request_read_comment(r->id, body, verb->min, verb->max, &ret->comment, out))
         return false;
-    if (standby_action_is_answer(ret) && !read_scope(r, body, ret, out))
+    if (verb->apply == apply_ack && !read_scope(r, body, ret, out))
         return false;
     if (verb->snoozes && snooze_parse_request(body, now.wall_ms, &ret->snooze_ms, &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
@@ -172,11 +172,6 @@ void standby_action_apply(struct edge *e, struct standby_incident *i,
                           const struct standby_action *a, struct now now, struct out *out)
 {
     a->verb->apply(e, edge_standby(e), i, a, now, out);
-}
-
-bool standby_action_is_answer(const struct standby_action *a)
-{
-    return a->verb->apply == apply_ack;
 }
 
 bool standby_actions_are_effective(const struct edge *e)

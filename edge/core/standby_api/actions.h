@@ -39,7 +39,6 @@ bool standby_action_read(struct edge *e, const struct standby_verb *verb,
 enum standby_answer_status standby_action_check(const struct edge *e,
                                                 const struct standby_incident *i,
                                                 const struct standby_action *a, struct now now);
-bool standby_action_is_answer(const struct standby_action *a);
 void standby_action_apply(struct edge *e, struct standby_incident *i,
                           const struct standby_action *a, struct now now, struct out *out);
 

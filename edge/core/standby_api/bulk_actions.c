@@ -47,7 +47,7 @@ static bool has_matching_alert(const struct edge *e, const struct standby_finger
 
 /* M9: an answer would not cover a suppressed alert, so such an alert selects no incident for it. */
 static struct selection find_matching(const struct edge *e, const struct bulk_params *p,
-                                      bool is_answer, struct out *out)
+                                      struct out *out)
 {
     struct selection ret = empty_selection(edge_standby(e), out);
     struct arena *scratch CLEARED_ARENA = arena_new(0);
@@ -62,7 +62,7 @@ static struct selection find_matching(const struct edge *e, const struct bulk_pa
         if (!bulk_params_allow(p, str_from(standby_display_id(i)), standby_incident_state(i)))
             continue;
         if (has_matching_alert(e, &i->firing, &p->matchers, scratch) ||
-            (!is_answer && has_matching_alert(e, &i->suppressed, &p->matchers, scratch)))
+            (!p->skips_suppressed && has_matching_alert(e, &i->suppressed, &p->matchers, scratch)))
             ret.v[ret.n++] = i;
     }
     return ret;
@@ -103,7 +103,7 @@ static void run_bulk_action(struct edge *e, const struct engine_request *r,
     }
     if (!standby_action_read(e, verb, r, p->with, now, &action, out))
         return;
-    found = find_matching(e, p, standby_action_is_answer(&action), out);
+    found = find_matching(e, p, out);
     if (found.n > p->most) {
         out_reply_error(out, r->id, 409, BULK_ERROR_TOO_MANY, found.n, p->most);
     } else if (p->dry_run || found.n == 0) {

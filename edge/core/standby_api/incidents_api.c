@@ -293,7 +293,8 @@ static void write_list(struct edge *e, const struct standby *s, const struct inc
             if ((q->by_priority && group_of(i) != group) || !passes_filters(e, i, q))
                 continue;
             incident_counts_add(&counts, standby_incident_state(i), group_of(i));
-            if (!incident_query_has_state(q, standby_incident_state(i)))
+            if (!incident_query_has_state(q, standby_incident_state(i)) ||
+                !incident_query_has_group(q, group_of(i)))
                 continue;
             if (incident_query_returns(q, matching++))
                 standby_incident_view(e, i, now, w);
@@ -554,8 +555,7 @@ static void handle_action(struct edge *e, struct standby_incident *i,
         break;
     case STANDBY_ANSWER_SUPPRESSED:
         out_reply_error(out, r->id, 409,
-                        "the incident was skipped because all its alerts are suppressed; open the "
-                        "incident to acknowledge it");
+                        "skipped because the incident is suppressed; open it to respond anyway");
         break;
     case STANDBY_ANSWER_OK:
         standby_action_apply(e, i, &action, now, out);
