@@ -184,6 +184,7 @@ static void end_separate_answer(struct standby_incident *i, struct standby_firin
     if (i->ack_mono_ms >= ended_ms)
         return;
     standby_firing_lapse(i, f);
+    f->covered_separately = false;
     f->lapsed = f->returned = true;
     f->joined_mono_ms = max_i64(f->joined_mono_ms, ended_ms);
 }

@@ -186,7 +186,7 @@ static void review_snoozes(const struct edge *e, struct standby_incident *i,
     bool adds_firing = false;
 
     STANDBY_EACH_FIRING (i, f) {
-        if (ack->snoozed ? standby_firing_is_unanswered(f) : !f->covered)
+        if (ack->snoozed ? standby_firing_is_unanswered(f) && !f->suppressed : !f->covered)
             adds_firing |= is_in_answer(e, i, f, scope);
     }
     if (adds_firing && snooze != NULL)
