@@ -33,9 +33,12 @@ static bool is_too_soon(const struct paths *p, const struct message *m)
 }
 
 /* Returns whether the fault can cause the mark. */
-static bool explains(const struct event *e, const struct message *m, int since)
+static bool explains(const struct paths *p, const struct event *e, const struct message *m,
+                     int since)
 {
-    if (e->t > m->t || e->t + e->span < since)
+    int ends = m->mark == MARKED_OTHER ? duty_settled_at(p, e) : e->t + e->span;
+
+    if (e->t > m->t || ends < since)
         return false;
     if (m->mark == MARKED_AMBIGUOUS_SEND)
         return e->verb == PROVIDER_MUTE || e->verb == PROVIDER_SLOW ||
@@ -64,6 +67,18 @@ static bool was_unreachable(const struct paths *p, const struct message *m, unsi
     return false;
 }
 
+/* Returns whether `o` is a page of a step before the one that caused `m`. */
+static bool is_earlier_step(const struct message *o, const struct message *m, int incident)
+{
+    if (!o->is_page || !HAS(o->incidents, incident) || o->method == BY_STANDBY ||
+        o->method == BY_CALL)
+        return false;
+    if (o->mark == UNMARKED)
+        return o->t < m->t;
+    /* The retries, calls and digests of a step inherit its mark. */
+    return o->keys[incident] != m->keys[incident] && o->t + 2 * DIGEST_S < m->t;
+}
+
 /* Returns the time by which each of the message's incidents had last been paged or begun to fire. A
  * suppression can hold back a step, and the doubt about it, for any length of time. */
 static int waiting_since(const struct record *r, const struct message *m)
@@ -78,10 +93,7 @@ static int waiting_since(const struct record *r, const struct message *m)
                        ? e->t
                        : last;
         for (const struct message *o = r->messages.v; o < m; o++)
-            last = o->is_page && HAS(o->incidents, i) && o->mark == UNMARKED && o->t < m->t &&
-                           o->method != BY_STANDBY && o->method != BY_CALL
-                       ? o->t
-                       : last;
+            last = is_earlier_step(o, m, (int)i) ? o->t : last;
         since = (int)min_i64(since, last);
     }
     return since;
@@ -98,16 +110,17 @@ static bool was_canceled(const struct record *r, const struct event *e, const st
     return false;
 }
 
+/* M8: A mark requires a failure since the page's cause, so it ends one step after the repair. */
 static bool is_mark_explained(const struct paths *p, const struct message *m)
 {
     int since = (int)min_i64(m->t - EXPLAINS_S, waiting_since(p->record, m));
     bool is_explained = false;
 
-    /* M8: A needless mark after a real failure is harmless. M2: An outage causes that alarm. */
-    if (m->mark != MARKED_AMBIGUOUS_SEND || m->has_missed_alarm)
+    /* M2: An outage causes that alarm. */
+    if (m->has_missed_alarm)
         since = 0;
     VEC_EACH (&p->record->events, const struct event, e)
-        is_explained |= explains(e, m, since) ||
+        is_explained |= explains(p, e, m, since) ||
                         (m->mark == MARKED_AMBIGUOUS_SEND && was_canceled(p->record, e, m));
     if (m->mark == MARKED_SITE_SILENT)
         return was_unreachable(p, m, OF_SITE(0), 1) ||

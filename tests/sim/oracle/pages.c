@@ -505,6 +505,20 @@ static bool is_isolated(const struct watch *w, int node)
     return !(s->links[node] & (w->path | GLOBALS)) && (s->connected & w->path);
 }
 
+/* M8: The runs of separated nodes have merged one step after the repair. */
+static bool continues_separate_run(const struct watch *w, const struct message *m)
+{
+    const struct organization *org = &w->record->org;
+    int step =
+        (int)max_i64(org->delay[w->team], org->delay[TEAM_ROOT]) + (org->digests ? DIGEST_S : 0);
+
+    if (m->mark == UNMARKED)
+        return false;
+    if (is_unaware(w, m->node) || is_isolated(w, m->node))
+        return true;
+    return w->has_separate_run && is_faulty(w->paths, w->path, w->now - step - SLACK_S, w->now);
+}
+
 void pages_judge(struct watch *w, const struct message *m)
 {
     const struct message *first = earlier_copy(w, m);
@@ -531,9 +545,7 @@ void pages_judge(struct watch *w, const struct message *m)
     }
     note_named(w, m);
     if (m->node >= G1 && m->method != BY_CALL)
-        w->has_separate_run =
-            m->mark != UNMARKED &&
-            (w->has_separate_run || is_unaware(w, m->node) || is_isolated(w, m->node));
+        w->has_separate_run = continues_separate_run(w, m);
     /* M1: The run and the acknowledgement end when a node learns of a gap that it could not see. */
     if (w->unseen_gap_at > 0 && w->is_open && (w->ack == NULL || w->ack->t < w->unseen_gap_at) &&
         m->node >= G1 && m->method != BY_CALL && HAS(levels_of(w, m), first_level(w)) &&

@@ -117,6 +117,21 @@ static bool prevents_fast_failover(const struct event *fault, int t)
             since < DUTY_RETURNS_S + FULL_FAILOVER_S);
 }
 
+int duty_settled_at(const struct paths *p, const struct event *fault)
+{
+    /* Duty returns only to a node that precedes another one in `uplink.globals`. */
+    unsigned preferred = (p->record->org.nodes >> 1) & GLOBALS;
+    int repaired = fault->t + fault->span + REGAIN_S, returns = 0;
+
+    /* Any further fault can postpone that return. */
+    VEC_EACH (&p->record->events, const struct event, e) {
+        if (is_fault(e) && e->t <= repaired &&
+            (((e->nodes | e->others) & preferred) || e->t < returns))
+            returns = (int)max_i64(returns, e->t + e->span + REGAIN_S + DUTY_RETURNS_S);
+    }
+    return returns > fault->t ? repaired + DUTY_RETURNS_S : repaired;
+}
+
 static void allow_failover(struct paths *p, const struct event *e)
 {
     unsigned paths = paths_of(e), involved = e->nodes | e->others;

@@ -31,6 +31,8 @@ struct paths *paths_new(const struct record *r);
 /* Widens a set of edges or alerts to whole sites. */
 unsigned sites_of(unsigned set);
 bool is_fault(const struct event *e);
+/* Returns the time by which paging duty has returned after the repair of the fault. */
+int duty_settled_at(const struct paths *p, const struct event *fault);
 /* Returns whether a fault or a failover affects the path at any time from `from` to `to`. */
 bool is_faulty(const struct paths *p, unsigned path, int from, int to);
 /* Returns the first time at which the node can know of the event, or NEVER. Information spreads

@@ -110,7 +110,7 @@ struct watch {
     enum level level, policy_level; /* They differ while an assignee is paged. */
     int begins;                     /* The earliest time at which the next step can begin. */
     bool has_diverged;     /* A node that could not know better has taken steps of its own. */
-    bool has_separate_run; /* Such a node has paged, and all pages since then were marked. */
+    bool has_separate_run; /* Such a node has paged, and its run may not have merged yet. */
     bool has_new_primary;  /* The primary has changed while no one had to answer. */
     int round, level_at, not_before, next_standby_step;
     unsigned next;
