@@ -90,6 +90,14 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
             (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
             alerts |= ONE(a);
     }
+    /* M9: Only a requested page stands for the suppressed firings. */
+    EACH_IN (w->history[m->t].suppressed, a) {
+        if (HAS(w->history[m->t].audible, a))
+            alerts |= m->node >= G1 ? ONE(a) : 0;
+        else if (HAS(alerts & ~m->alerts[w->declared.incident], a) &&
+                 !(is_faulty(w->paths, w->path, m->t, m->t) && other_reading(w)))
+            alerts &= ~ONE(a);
+    }
     /* M3: Only a global node adds the firings of the next second to its page. */
     EACH_IN (m->node >= G1 ? (w->firing | w->members) & ~alerts : 0, a)
         w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
@@ -149,11 +157,27 @@ static bool lacks_alert(const struct watch *w, int node)
     return false;
 }
 
+/* M9: An answer by ID covers suppressed firings only if the incident has no others. */
+static unsigned listed_alerts(struct watch *w)
+{
+    unsigned alerts = w->members & ~w->dismissed, left_out = w->firing & suppressed_alerts(w);
+
+    EACH_IN (alerts & ~w->firing, a)
+        left_out |= w->history[w->posts[a]->t].suppressed & ONE(a);
+    if (!w->is_open)
+        return (alerts & ~left_out) | ENDED_FIRING;
+    if (!(alerts & w->firing & ~left_out))
+        return alerts;
+    /* The node may not know of the suppression, or of the other firings. */
+    if (is_faulty(w->paths, w->path, w->now, w->now))
+        w->maybe_covered |= alerts & left_out;
+    return alerts & ~left_out;
+}
+
 static void acknowledge(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
-    unsigned alerts =
-        m != NULL ? answered_alerts(w, m) : (w->members & ~w->dismissed) | !w->is_open;
+    unsigned alerts = m != NULL ? answered_alerts(w, m) : listed_alerts(w);
     int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
 
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
@@ -293,6 +317,8 @@ static void request(struct watch *w, const struct event *e)
     if (e->verb == ESCALATE && is_overtaken(w, e))
         return;
     w->request = w->cause = e;
+    if (!(w->firing & ~w->dismissed & ~w->bystanders)) /* M9: The request is about them. */
+        w->bystanders = 0;
     if (e->verb == RESPONDER) {
         struct promise *p = promise(w, TRUTHFUL, "responder", ONE(e->user), w->now);
 
@@ -337,6 +363,8 @@ static void open_incident(struct watch *w, const struct event *e)
     w->is_flapping = w->is_reassigned = w->reached = w->has_diverged = false;
     w->outranks = e->verb == CREATE;
     w->opened_at = w->first_firing_at = w->now;
+    w->bystanders = w->firing;
+    w->named = 0;
     w->members = w->path = w->new_alerts_interval = w->unseen_gap_at = 0;
     w->assignee = e->user;
     w->team = e->verb == CREATE && e->team != NO_TEAM ? e->team
@@ -388,6 +416,7 @@ static void fire_again(struct watch *w, const struct event *e)
     w->is_open = true;
     w->reopened_at = w->now;
     w->renewed_at = gap >= notice_due ? w->now : w->renewed_at;
+    w->named &= gap >= notice_due ? 0 : EDGES;
     w->is_flapping |=
         gap >= notice_due || (w->notified_at >= w->resolved_at && (w->notified_by & GLOBALS));
     /* M1: The resolved notification has not become due, so the other gaps keep their full length.
@@ -445,7 +474,7 @@ static void begin_gap(struct watch *w, int alert)
     EACH_IN (peers, a)
         w->gap_ends[a] = w->firing_ends[a];
     w->gap_ends[alert] = w->firing_ends[alert] = w->now + (has_timed_out ? 0 : REOPEN_WINDOW_S);
-    EACH_IN ((w->firing & peers) == 0 && !is_flapping ? peers : 0, a)
+    EACH_IN ((w->firing & peers & ~w->bystanders) == 0 && !is_flapping ? peers : 0, a)
         w->firing_ends[a] = (int)min_i64(w->firing_ends[a], w->now + NOTICE_DUE_S);
 }
 
@@ -505,10 +534,61 @@ static void note_missed_episode(struct watch *w, const struct event *e, bool is_
         p->due = p->what == A_NOTICE ? w->now + REOPEN_WINDOW_S : p->due;
 }
 
+/* M9: Returns whether the incident resolves with this alert, although suppressed ones remain. */
+static bool leaves_only_suppressed(struct watch *w, unsigned alert)
+{
+    unsigned rest = w->firing & ~w->dismissed, suppressed;
+
+    if (!w->is_open || rest == 0 || (alert & (w->bystanders | w->dismissed)))
+        return false;
+    suppressed = suppressed_alerts(w);
+    if (rest & ~suppressed)
+        return false;
+    if ((rest & ~w->bystanders) && (w->outranks || (alert & suppressed)))
+        return false;
+    /* The node with paging duty may not know of the suppression. */
+    return !(is_faulty(w->paths, w->path, w->now, w->now) && other_reading(w));
+}
+
+/* M9: Returns whether the alert leaves a resolved incident as it is. */
+static bool joins_as_bystander(struct watch *w, unsigned alert)
+{
+    if (w->is_open || w->opened_at == 0 || w->end->verb == FORCE_RESOLVE)
+        return false;
+    if (w->now - w->resolved_at > REOPEN_WINDOW_S || !(alert & suppressed_alerts(w)))
+        return false;
+    if (w->outranks && (alert & w->members & ~w->bystanders))
+        return false; /* R7 */
+    /* An incident without a step or an answer has nothing to protect. A step may lack its page. */
+    return max_i64(w->named_at, w->acknowledged_at) >= w->opened_at || other_reading(w);
+}
+
+/* M9: The end of a suppression reopens the incident. After reopen_window, the suppressed alerts
+ * open the next one. */
+void follow_bystanders(struct watch *w)
+{
+    unsigned alerts = w->bystanders & w->firing & ~w->dismissed;
+    unsigned released = alerts != 0 ? alerts & ~suppressed_alerts(w) : 0;
+
+    w->bystanders &= ~released;
+    EACH_IN (released, a)
+        w->released_at[a] = w->now;
+    if (w->is_open || alerts == 0)
+        return;
+    if (released != 0) {
+        fire_again(w, w->posts[__builtin_ctz(released)]);
+    } else if (w->now - w->resolved_at > REOPEN_WINDOW_S + EARLY_S) {
+        w->cause = w->posts[__builtin_ctz(alerts)];
+        open_incident(w, w->cause);
+    }
+    w->members |= alerts;
+    w->path |= sites_of(alerts);
+}
+
 static void post(struct watch *w, const struct event *e)
 {
     unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
-    bool is_accepted = e->response == ACCEPTED;
+    bool is_accepted = e->response == ACCEPTED, leaves_suppressed;
 
     if (e->response == NO_RESPONSE && changed != 0 && other_reading(w))
         is_accepted = true;
@@ -530,16 +610,24 @@ static void post(struct watch *w, const struct event *e)
         w->now - w->last_firing_at >= NOTICE_DUE_S)
         w->unseen_gap_at = w->now;
     w->firing ^= changed;
+    leaves_suppressed = e->verb == RESOLVE && leaves_only_suppressed(w, changed);
+    if (leaves_suppressed)
+        w->bystanders |= w->firing;
+    else if (e->verb == FIRE && w->now >= w->firing_ends[__builtin_ctz(changed)])
+        w->bystanders |= changed;
     (e->verb == FIRE ? end_gap : begin_gap)(w, __builtin_ctz(changed));
     if (e->verb == FIRE && (w->dismissed & changed))
         return;
-    if (e->verb == FIRE && w->opened_at > 0 &&
-        (!w->is_open || (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
+    if (e->verb == FIRE && joins_as_bystander(w, changed)) {
+        w->bystanders |= changed;
+    } else if (e->verb == FIRE && w->opened_at > 0 &&
+               (!w->is_open ||
+                (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
         fire_again(w, e);
     } else if (e->verb == FIRE && !w->is_open) {
         w->cause = e;
         open_incident(w, e);
-    } else if (w->is_open && (w->firing & ~w->dismissed) == 0) {
+    } else if (leaves_suppressed || (w->is_open && (w->firing & ~w->dismissed) == 0)) {
         resolve(w, e);
     } else if (e->verb == FIRE && w->ack != NULL && !w->is_snoozed &&
                !(w->paths->at[w->now].connected &
@@ -613,11 +701,13 @@ static void judge_rejection(struct watch *w, const struct event *e)
     const struct message *m = e->verb == ANSWER ? &w->record->messages.v[e->message] : NULL;
     int shown_at = m != NULL ? m->t : w->now;
 
-    if (w->reassigned_at >= shown_at || w->opened_at > shown_at ||
+    if (w->reassigned_at >= shown_at || max_i64(w->opened_at, w->renewed_at) > shown_at ||
         (!w->is_open && w->end->verb == FORCE_RESOLVE) ||
         is_faulty(w->paths, w->path, w->opened_at, w->now))
         return;
-    EACH_IN ((m != NULL ? m->alerts[w->declared.incident] : w->members) & ~w->dismissed, a) {
+    EACH_IN ((m != NULL ? m->alerts[w->declared.incident] : w->members) & ~w->dismissed &
+                 ~w->bystanders,
+             a) {
         if (w->firing_began[a] <= shown_at &&
             (HAS(w->firing, a) || w->now + EARLY_S < w->firing_ends[a])) {
             judge(w, TRUTHFUL, "answer_rejected", e->by, FAILED);

@@ -38,7 +38,7 @@ struct occurrence {
     unsigned sites;
     int snoozed_until[ALERTS];
     int spacing, spaced_at; /* The least time between pages about new alerts, and its start. */
-    bool is_flapping, was_paged, was_answered;
+    bool is_flapping, was_paged, was_answered, was_requested;
 };
 
 struct checker {
@@ -51,12 +51,69 @@ struct checker {
     struct firing firings[ALERTS];
     struct occurrence is;
     int firing_at, open_at; /* The last seconds with a firing alert, and with a possible one. */
-    int silenced_until[SITES], inhibited_until[SITES], held_until[SITES], cause_at[SITES];
+    int silenced_until[ALERTS], inhibited_until[SITES], held_until[SITES], cause_at[SITES];
     unsigned witnesses[SITES]; /* The edges that can report the end of the source. */
-    unsigned teams;            /* The teams that have held the incident. */
+    int left_out_from[ALERTS], left_out_until[ALERTS]; /* A silence applies for every holder. */
+    bool is_resolved;                                  /* Silenced alerts may still be firing. */
+    unsigned teams;                                    /* The teams that have held the incident. */
     unsigned keyless; /* The edges that have not connected since they lost their databases. */
     bool is_low;
 };
+
+/* ---- Suppressed alerts (M9) ---- */
+
+/* Returns the alerts that a silence or an inhibition may suppress. */
+static unsigned maybe_suppressed(const struct checker *c)
+{
+    unsigned alerts = 0;
+
+    for (int a = 0; a < ALERTS; a++)
+        alerts |= c->now < max_i64(c->silenced_until[a], c->inhibited_until[a / 2]) ? ONE(a) : 0;
+    return alerts;
+}
+
+/* Returns the alerts that all nodes know to be silenced, and that no request can concern. */
+static unsigned left_out(const struct checker *c)
+{
+    unsigned alerts = 0;
+
+    for (int a = 0; a < ALERTS; a++)
+        alerts |= c->now >= c->left_out_from[a] && c->now < c->left_out_until[a] ? ONE(a) : 0;
+    if (alerts == 0 || c->is.was_requested)
+        return 0;
+    return is_faulty(c->paths, EDGES, c->now - EXPIRES_S, c->now) ? 0 : alerts;
+}
+
+static void silence(struct checker *c, const struct event *e)
+{
+    unsigned alerts =
+        (e->nodes & EDGES ? sites_of(e->nodes) : EDGES) & (e->alerts != 0 ? e->alerts : EDGES);
+    bool is_certain = e->response == ACCEPTED && ((e->nodes & EDGES) || e->team == TEAM_ROOT);
+
+    EACH_IN (alerts, a) {
+        c->silenced_until[a] = (int)max_i64(c->silenced_until[a], e->t + e->span);
+        if (!is_certain || c->declared->verb == CREATE)
+            continue;
+        if (c->now >= c->left_out_until[a])
+            c->left_out_from[a] = c->now + c->margin;
+        c->left_out_until[a] = (int)max_i64(c->left_out_until[a], e->t + e->span - c->margin);
+    }
+}
+
+/* The incident resolves with its last unsuppressed alert. Returns whether it may be open. */
+static bool follow_state(struct checker *c)
+{
+    unsigned alerts = lasting(c->reports, c->now) | c->reports->at[c->now].stale;
+    unsigned ended = c->reports->at[c->now - 1].firing & ~alerts;
+
+    if (alerts & ~left_out(c))
+        c->is_resolved = false;
+    else if (ended & ~maybe_suppressed(c))
+        c->is_resolved = true;
+    EACH_IN (alerts, a)
+        c->is_resolved &= !c->firings[a].is_forced;
+    return alerts != 0 && !c->is_resolved;
+}
 
 /* ---- Firings (M1) ---- */
 
@@ -70,12 +127,16 @@ static bool is_notice_due(const struct checker *c)
 static void follow_firings(struct checker *c)
 {
     const struct reported *r = &c->reports->at[c->now];
+    bool is_open = follow_state(c);
 
     if (c->now - c->open_at > REOPEN_WINDOW_S + c->margin &&
-        !is_faulty(c->paths, c->is.sites, c->now - REOPEN_WINDOW_S, c->now))
+        !is_faulty(c->paths, c->is.sites, c->now - REOPEN_WINDOW_S, c->now)) {
         c->is = (struct occurrence){0};
-    c->is.is_flapping |=
-        r->firing != 0 && c->is.sites != 0 && c->now - c->firing_at >= NOTICE_DUE_S - c->margin;
+        memset(c->firings, 0, sizeof(c->firings));
+        c->is_resolved = false; /* M9: The suppressed alerts open the next incident. */
+    }
+    c->is.is_flapping |= is_open && r->firing != 0 && c->is.sites != 0 &&
+                         c->now - c->firing_at >= NOTICE_DUE_S - c->margin;
     for (int a = 0; a < ALERTS; a++) {
         struct firing *f = &c->firings[a];
 
@@ -92,19 +153,28 @@ static void follow_firings(struct checker *c)
             f->forwarded_at = c->now;
     }
     c->is.sites |= sites_of(r->firing);
-    c->firing_at = r->firing != 0 ? c->now : c->firing_at;
-    c->open_at = r->firing | r->stale | r->in_doubt ? c->now : c->open_at;
+    c->firing_at = r->firing & ~maybe_suppressed(c) ? c->now : c->firing_at;
+    c->open_at = is_open ? c->now : c->open_at;
 }
 
 /* ---- Answers (M3) ---- */
 
 /* Returns whether the answer covers a firing that no page has named. */
-static bool covers(const struct checker *c, const struct event *e, const struct firing *f)
+static bool covers(const struct checker *c, const struct event *e, int alert)
 {
+    const struct firing *f = &c->firings[alert];
     const struct message *m;
+    unsigned unsuppressed =
+        c->reports->at[c->now - 1].firing & c->reports->at[c->now].firing & ~maybe_suppressed(c);
 
     if (f->began == 0 || f->forwarded_at == 0)
         return false;
+    EACH_IN (HAS(left_out(c), alert) && e->verb != FORCE_RESOLVE && e->verb != ANSWER ? unsuppressed
+                                                                                      : 0,
+             a) {
+        if (!c->firings[a].is_forced)
+            return false; /* M9 */
+    }
     if (e->verb != ANSWER)
         return true;
     /* A global node adds the firings of the next second to its page. A fault can delay them. */
@@ -129,7 +199,7 @@ static void answer(struct checker *c, const struct event *e)
 
         f->waited = 0; /* The answer ends the run, so an uncovered firing waits for a new one. */
                        /* R6: ack_timeout counts from the newest answer. */
-        if (!covers(c, e, f) && f->covered_until <= c->now)
+        if (!covers(c, e, a) && f->covered_until <= c->now)
             continue;
         f->covered_until = (int)max_i64(f->covered_until, span > 0 ? c->now + span : NEVER);
         f->is_forced |= e->verb == FORCE_RESOLVE;
@@ -160,10 +230,10 @@ static void on_event(struct checker *c, const struct event *e)
         return;
     if (is_own && e->verb == FIRE)
         c->firings[__builtin_ctz(e->alerts)].starts = e->starts;
+    c->is.was_requested |= is_own && e->verb >= ESCALATE && e->verb <= RESPONDER;
     c->is_low |= e->verb == LOWER_URGENCY && c->declared->kind == KIND_NOISY;
     if (e->verb == SILENCE && (is_own || (e->incident == 0 && e->team == c->declared->team))) {
-        EACH_IN (e->nodes &EDGES ? e->nodes : EDGES, edge)
-            c->silenced_until[edge / 2] = (int)max_i64(c->silenced_until[edge / 2], e->t + e->span);
+        silence(c, e);
     } else if (is_own && ((e->verb >= ACK && e->verb <= SNOOZE) || e->verb == FORCE_RESOLVE)) {
         answer(c, e);
     } else if (is_own ? e->verb >= UNACK && e->verb <= REASSIGN
@@ -180,6 +250,8 @@ static bool names(const struct checker *c, const struct message *m, int alert)
 {
     int i = c->declared->incident;
 
+    if (HAS(left_out(c), alert))
+        return false; /* M9 */
     if (c->declared->churn && !m->is_digest)
         return m->starts[i][alert] == c->firings[alert].starts;
     return HAS(m->alerts[i], alert) || c->declared->verb == CREATE ||
@@ -251,9 +323,9 @@ static void follow_inhibition(struct checker *c)
     }
 }
 
-static bool is_suppressed(const struct checker *c, int site)
+static bool is_suppressed(const struct checker *c, int alert)
 {
-    return c->now < c->silenced_until[site] || c->now < c->inhibited_until[site] ||
+    return HAS(maybe_suppressed(c), alert) ||
            (c->declared->kind == KIND_OFFICE && c->now < c->record->org.support_begins);
 }
 
@@ -292,7 +364,7 @@ static void judge_firing(struct checker *c, int alert)
 {
     struct firing *f = &c->firings[alert];
     enum tier tier = tier_of(c, alert);
-    bool is_owed = c->now >= f->covered_until && !is_suppressed(c, alert / 2);
+    bool is_owed = c->now >= f->covered_until && !is_suppressed(c, alert);
 
     if (f->began == 0 || f->is_named || f->has_failed)
         return;

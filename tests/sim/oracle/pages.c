@@ -448,6 +448,7 @@ static void promise_call(struct watch *w, const struct message *m, bool is_reque
 static void judge_notice(struct watch *w, const struct message *m)
 {
     unsigned own = m->method == BY_STANDBY ? sites_of(ONE(m->node)) : EDGES;
+    unsigned left_out = m->node < G1 ? w->history[w->now].suppressed : w->bystanders; /* M9 */
 
     if (m->delivery == TO_BE_RETRIED)
         return;
@@ -470,8 +471,9 @@ static void judge_notice(struct watch *w, const struct message *m)
     w->unconfirmed_notice[m->to] = awaits_response(w, m) || w->reopened_at == w->now ? m : NULL;
     /* A user who was wrongly notified may be paged again. */
     w->may_repeat |= w->is_open && m->node >= G1 && HAS(levels_of(w, m), w->level);
-    EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed &own : 0, a) {
-        if (w->now - max_i64(w->posts[a]->t, w->opened_at) > QUIET_AFTER_S) {
+    EACH_IN (w->is_open ? w->firing & ~w->doubtful & ~w->dismissed & ~left_out &own : 0, a) {
+        if (w->now - max_i64(w->posts[a]->t, max_i64(w->opened_at, w->reopened_at)) >
+            QUIET_AFTER_S) {
             object(w, m, ENDS, "resolved_while_firing");
             return;
         }
@@ -481,8 +483,11 @@ static void judge_notice(struct watch *w, const struct message *m)
 /* A digest counts the alerts that its sender knows, and does not list them. */
 static void note_named(struct watch *w, const struct message *m)
 {
-    unsigned alerts =
-        m->is_digest || w->declared.verb == CREATE ? w->firing : m->alerts[w->declared.incident];
+    unsigned alerts = m->is_digest || w->declared.verb == CREATE
+                          ? w->firing & ~w->history[w->now].suppressed
+                          : m->alerts[w->declared.incident];
+
+    alerts |= w->outranks ? w->audible & w->history[w->now].suppressed : 0; /* M9 */
 
     /* The call of a new run can overtake its text. */
     if (m->node >= G1 && m->delivery == DELIVERED && !(m->method == BY_CALL && w->begins_run) &&
@@ -495,6 +500,19 @@ static void note_named(struct watch *w, const struct message *m)
     w->named_at = w->now;
     EACH_IN (w->firing, a)
         w->maybe_named |= w->firing_began[a] + 1 >= w->now ? ONE(a) : 0;
+}
+
+/* M9: A page about unsuppressed firings names no suppressed one. */
+static void judge_named(struct watch *w, const struct message *m)
+{
+    unsigned named = m->alerts[w->declared.incident], suppressed = named;
+
+    for (int t = (int)max_i64(0, w->now - QUIET_AFTER_S); t <= w->now; t++)
+        suppressed &= w->history[t].suppressed;
+    if (suppressed == 0 || !(named & ~w->history[w->now].suppressed))
+        return;
+    if (!is_faulty(w->paths, w->path, w->now - DIGEST_S, w->now))
+        judge(w, TRUTHFUL, "names_suppressed", m->to, FAILED);
 }
 
 /* Returns whether only other global nodes are in contact with the incident's sites. */
@@ -544,6 +562,7 @@ void pages_judge(struct watch *w, const struct message *m)
         return;
     }
     note_named(w, m);
+    judge_named(w, m);
     if (m->node >= G1 && m->method != BY_CALL)
         w->has_separate_run = continues_separate_run(w, m);
     /* M1: The run and the acknowledgement end when a node learns of a gap that it could not see. */

@@ -107,7 +107,7 @@ struct reports *reports_new(const struct paths *p, const struct event *declared)
 
         for (int t = 0; t <= p->record->end; t++) {
             for (; e < end && e->t <= t; e++) {
-                if (e->incident != declared->incident ||
+                if (e->incident != declared->incident || e->verb == SILENCE ||
                     !(e->verb == CREATE ? i == 0 : HAS(e->alerts, i)))
                     continue;
                 if (e->verb == RESOLVE)

@@ -216,6 +216,7 @@ static unsigned silenced_alerts(struct watch *w)
     VEC_EACH (&w->record->events, const struct event, e) {
         bool matches = e->incident != 0 ? e->incident == w->declared.incident
                                         : e->team == w->declared.team && w->declared.verb != CREATE;
+        unsigned hosts = e->alerts != 0 ? e->alerts : EDGES;
 
         if (e->t > w->now)
             break;
@@ -226,9 +227,9 @@ static unsigned silenced_alerts(struct watch *w)
         if (e->t == w->now && w->is_open && other_reading(w))
             continue; /* A page, or the end of the previous silence, may have come first. */
         if (e->nodes & EDGES)
-            alerts |= w->declared.verb != CREATE ? sites_of(e->nodes) : 0;
+            alerts |= w->declared.verb != CREATE ? hosts & sites_of(e->nodes) : 0;
         else if (e->team == w->team || e->team == TEAM_ROOT)
-            alerts |= EDGES;
+            alerts |= hosts;
         uses(w, e->nodes & EDGES ? FEATURE_EDGE_SILENCES : FEATURE_GLOBAL_SILENCES);
     }
     return alerts;
@@ -383,14 +384,23 @@ static unsigned inhibited_at_edges(const struct watch *w, unsigned *ret_possibly
     return is_faulty(w->paths, w->path, w->now - DIGEST_S, w->now) ? 0 : certainly;
 }
 
+unsigned suppressed_alerts(struct watch *w)
+{
+    unsigned possibly = 0;
+    bool is_target = w->declared.kind >= KIND_SYMPTOM && w->record->org.edge_inhibition;
+
+    return silenced_alerts(w) | (is_target ? inhibited_at_edges(w, &possibly) : 0);
+}
+
 static void follow_suppression(struct watch *w)
 {
     enum kind kind = w->declared.kind;
     enum answer before = w->suppressed;
-    unsigned possibly = 0;
+    unsigned possibly = 0, suppressed = suppressed_alerts(w);
 
-    w->audible =
-        w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~silenced_alerts(w)) : 0;
+    w->audible = w->is_open ? w->firing & ~w->dismissed & (w->outranks ? EDGES : ~suppressed) : 0;
+    w->history[w->now].suppressed = (uint8_t)suppressed;
+    w->history[w->now].audible = (uint8_t)w->audible;
     w->is_low = kind == KIND_LOW || kind == KIND_LOW_SYMPTOM ||
                 (kind == KIND_NOISY && reload(w, LOWER_URGENCY, 0, 0));
     w->is_waiting = kind == KIND_OFFICE && w->now < w->record->org.support_begins;
@@ -398,7 +408,7 @@ static void follow_suppression(struct watch *w)
     if (w->inhibited == YES && w->source->inhibits[w->now + 1] != YES)
         w->inhibited = MAYBE;
     if (kind >= KIND_SYMPTOM && !w->outranks && w->record->org.edge_inhibition) {
-        w->audible &= ~inhibited_at_edges(w, &possibly);
+        (void)inhibited_at_edges(w, &possibly);
         w->inhibited = w->audible != 0 && !(w->audible & ~possibly) ? MAYBE : NO;
     }
     w->suppressed =
@@ -572,10 +582,14 @@ void expect_second(struct watch *w)
     enum answer before = w->paging;
 
     follow_people(w);
+    follow_bystanders(w);
+    if (w->team == NO_TEAM) /* A new incident has opened. */
+        follow_people(w);
     follow_suppression(w);
     follow_acknowledgement(w);
     follow_unnamed(w);
-    w->last_firing_at = w->firing & ~w->doubtful & ~in_doubt ? w->now : w->last_firing_at;
+    if (w->firing & ~w->doubtful & ~in_doubt & (w->is_open ? EDGES : ~w->bystanders))
+        w->last_firing_at = w->now;
     unanswered = w->audible & ~w->covered;
     w->paging = unanswered == 0 || w->suppressed == YES                                  ? NO
                 : w->suppressed == MAYBE || (unanswered & ~w->doubtful & ~in_doubt) == 0 ? MAYBE

@@ -63,6 +63,12 @@ struct watch {
     /* Sets of alerts. A doubtful alert has resolved, but no edge has accepted that yet. */
     unsigned firing, doubtful, dismissed, audible, members, path;
     unsigned covered, maybe_covered, covered_on_standby;
+    /* M9: The alerts that have been suppressed since they joined, or since the last resolve. */
+    unsigned bystanders;
+    int released_at[ALERTS]; /* When each alert last ceased to be a bystander. */
+    struct {
+        uint8_t suppressed, audible;
+    } history[RUN_MAX_S + 1];
     unsigned named, maybe_named; /* The firings that pages of the global tier have named. */
     const struct event *posts[ALERTS], *end;
     /* M1: When each alert's firing began, and when it ends if its current gap lasts. */
@@ -144,9 +150,12 @@ void count_unsent_run(struct watch *w);
 void set_acknowledgement_aside(struct watch *w);
 void restart(struct watch *w, enum rule rule, const char *check);
 void continue_on_standby(struct watch *w);
+void follow_bystanders(struct watch *w);
 
 /* time.c */
 void expect_second(struct watch *w);
+/* M9: Returns the alerts to which a silence or an edge's inhibition applies. */
+unsigned suppressed_alerts(struct watch *w);
 /* M2: Returns when the page about an alert that is new in this second is due. */
 int new_alerts_due(const struct watch *w);
 unsigned people_at(const struct watch *w, unsigned levels);
