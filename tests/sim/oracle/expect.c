@@ -25,7 +25,6 @@ void allow_page(struct watch *w, unsigned levels)
 void set_acknowledgement_aside(struct watch *w)
 {
     w->aside.ack = w->ack;
-    w->aside.ends = w->ack_ends;
     w->aside.covered = w->covered | w->maybe_covered;
     w->aside.is_snoozed = w->is_snoozed;
 }
@@ -189,8 +188,7 @@ static void acknowledge(struct watch *w, const struct event *e)
         known_at(w->paths, w->end, node) > w->now && is_overtaken(w, e))
         return;
     /* An answer need not be recorded if it adds nothing to an acknowledgement. */
-    if (e->verb == ANSWER && w->ack != NULL && !(alerts & w->audible & ~w->covered) &&
-        other_reading(w))
+    if (e->verb == ANSWER && w->ack != NULL && !(alerts & ~w->covered) && other_reading(w))
         return;
     /* An escalation that is already about new alerts continues if the answer leaves them out. */
     if ((m != NULL ? w->new_alerts_at > m->t && (w->audible & ~alerts)
@@ -209,6 +207,7 @@ static void acknowledge(struct watch *w, const struct event *e)
     /* M3: A snooze may have been given after the firing of a resolved alert had ended. */
     EACH_IN (alerts & ~w->firing, a) {
         if (w->now + EARLY_S >= w->firing_ends[a] || is_unaware(w, node)) {
+            w->covered &= w->now < w->firing_ends[a] ? EDGES : ~ONE(a);
             w->maybe_covered |= ONE(a);
             alerts &= ~ONE(a);
         }
@@ -221,19 +220,14 @@ static void acknowledge(struct watch *w, const struct event *e)
             alerts &= ~ONE(a);
         }
     }
-    if (e->verb == SNOOZE)
-        w->ack_ends = w->now + e->span;
-    else if (w->ack == NULL ||
-             (!w->is_snoozed && timeout > 0 && other_reading(w) == (e->verb == ANSWER)))
+    if (w->ack == NULL || e->span > 0 || (alerts & ~w->covered) ||
+        (timeout > 0 && other_reading(w) == (e->verb == ANSWER)))
         w->ack_ends = timeout > 0 ? w->now + timeout : NEVER;
-    if (!w->is_snoozed && !(w->aside.ack != NULL && w->aside.is_snoozed))
-        w->snoozed = 0;
-    w->snoozed |= e->verb == SNOOZE ? alerts | w->maybe_covered : 0;
-    w->is_snoozed |= e->verb == SNOOZE;
+    snoozes_note_answer(w, e, alerts | w->maybe_covered);
+    w->is_snoozed = e->span > 0 || snoozed_alerts(w) != 0;
     w->features |= e->verb == SNOOZE ? ONE(FEATURE_SNOOZES) : 0;
     if (w->ack == NULL) {
         memset(w->acks, 0, sizeof(w->acks));
-        memset(w->snoozes, 0, sizeof(w->snoozes));
         memset(w->covered_by, 0, sizeof(w->covered_by));
         memset(w->maybe_covered_by, 0, sizeof(w->maybe_covered_by));
     }
@@ -242,7 +236,6 @@ static void acknowledge(struct watch *w, const struct event *e)
     w->covered_by[e->by] |= alerts;
     w->maybe_covered_by[e->by] |= w->maybe_covered;
     w->ack = w->acks[e->by] = w->cause = e;
-    w->snoozes[e->by] = e->verb == SNOOZE ? e : w->snoozes[e->by];
     w->acknowledged_at = w->now;
     w->covered |= alerts;
     /* The node may still have shown the firing from before a flap. */
@@ -429,7 +422,8 @@ static void fire_again(struct watch *w, const struct event *e)
         allow_page(w, ONE(PRIMARY));
     w->has_new_primary = false;
     if (w->ack != NULL && (w->is_snoozed || gap < notice_due)) {
-        w->reopened_ack_ends = w->is_snoozed ? NEVER : w->now + REOPEN_WINDOW_S;
+        w->covered &= gap < notice_due ? EDGES : snoozed_alerts(w);
+        w->reopened_ack_ends = w->now + REOPEN_WINDOW_S;
     } else if (w->ack != NULL) {
         restart(w, PAGED, "fires_after_acknowledgement");
     } else if (gap >= notice_due) {
@@ -498,9 +492,11 @@ static void end_gap(struct watch *w, int alert)
     w->named &= ~ONE(alert);
     w->maybe_named = (w->maybe_named & ~ONE(alert)) | (w->now <= w->named_at + 1 ? ONE(alert) : 0);
     w->dismissed &= ~ONE(alert);
-    w->aside.covered &= w->aside.is_snoozed ? ~0U : ~ONE(alert);
-    if (w->is_snoozed && HAS(w->snoozed, alert) && !w->declared.churn)
+    if ((w->ack != NULL || w->aside.ack != NULL) && HAS(snoozed_alerts(w), alert) &&
+        !w->declared.churn)
         return;
+    snoozes_forget(w, ONE(alert));
+    w->aside.covered &= ~ONE(alert);
     w->covered &= ~ONE(alert);
     w->maybe_covered &= ~ONE(alert);
     w->covered_on_standby &= ~ONE(alert);
@@ -720,8 +716,8 @@ void expect_event(struct watch *w, const struct event *e)
 {
     bool is_effective = e->response == ACCEPTED || e->response == NO_RESPONSE;
 
-    if (e->verb >= ACK && w->ack != NULL && w->now == w->ack_ends && other_reading(w))
-        restart(w, ESCALATES, "acknowledgement_ends");
+    if (e->verb >= ACK && w->ack != NULL && has_answer_ended(w) && other_reading(w))
+        end_answer(w, w->covered);
     if (e->verb >= ACK && e->verb <= SNOOZE && e->response == CONFLICT && w->opened_at > 0)
         judge_rejection(w, e);
     if (e->verb == ANSWER && is_effective && w->opened_at > 0)

@@ -186,14 +186,9 @@ static bool covers(const struct checker *c, const struct event *e, int alert)
 
 static void answer(struct checker *c, const struct event *e)
 {
-    int span = e->verb == SNOOZE          ? e->span
-               : e->verb == FORCE_RESOLVE ? 0
-                                          : c->record->org.ack_timeout;
+    int span = e->span > 0 ? e->span : e->verb == FORCE_RESOLVE ? 0 : c->record->org.ack_timeout;
 
     c->is.was_answered = true;
-    /* R6: The end of a snooze replaces ack_timeout. */
-    for (int a = 0; a < ALERTS && span > 0 && e->verb != SNOOZE; a++)
-        span = (int)max_i64(span, c->is.snoozed_until[a] - c->now);
     for (int a = 0; a < ALERTS; a++) {
         struct firing *f = &c->firings[a];
 
@@ -203,8 +198,8 @@ static void answer(struct checker *c, const struct event *e)
             continue;
         f->covered_until = (int)max_i64(f->covered_until, span > 0 ? c->now + span : NEVER);
         f->is_forced |= e->verb == FORCE_RESOLVE;
-        if (e->verb == SNOOZE && !c->declared->churn)
-            c->is.snoozed_until[a] = c->now + span;
+        if (e->span > 0 && !c->declared->churn) /* M3: A later snooze may only extend it. */
+            c->is.snoozed_until[a] = (int)max_i64(c->is.snoozed_until[a], c->now + span);
     }
 }
 

@@ -574,6 +574,10 @@ void pages_judge(struct watch *w, const struct message *m)
         restart(w, PAGED, "fires_again");
         expect_second(w);
     }
+    /* M3: An answer that has run out pages as soon as the other firings' run has finished. */
+    if (w->ack == NULL && w->aside.ack != NULL && w->step.check == NULL && m->method != BY_CALL &&
+        expired_alerts(w, w->audible & w->aside.covered) && other_reading(w))
+        end_answer(w, w->aside.covered);
     if (is_quiet(w, m) && !is_requested) {
         object(w, m, QUIET, why_quiet(w, m));
     } else if (m->method <= BY_CALL && w->now - w->high_at > DIGEST_S + SLACK_S && !w->outranks &&

@@ -93,7 +93,7 @@ enum level first_level(const struct watch *w)
 /* R6: Ends the acknowledgements of removed users. Returns whether none is left. */
 static bool remove_acknowledgers(struct watch *w)
 {
-    const struct event *left = NULL, *snooze = NULL;
+    const struct event *left = NULL;
     int timeout = w->record->org.ack_timeout;
     unsigned covered = 0, maybe_covered = 0;
     bool any = false;
@@ -108,8 +108,6 @@ static bool remove_acknowledgers(struct watch *w)
             covered |= w->covered_by[user];
             maybe_covered |= w->maybe_covered_by[user];
             left = left == NULL || e > left ? e : left;
-            e = w->snoozes[user];
-            snooze = e != NULL && (snooze == NULL || e > snooze) ? e : snooze;
         }
     }
     if (!any || left == NULL)
@@ -117,12 +115,11 @@ static bool remove_acknowledgers(struct watch *w)
     w->ack = left;
     w->maybe_covered |= w->covered & maybe_covered & ~covered;
     w->covered &= covered;
-    w->is_snoozed = snooze != NULL;
-    if (snooze == NULL && left->t < w->reopened_at)
+    snoozes_end(w, 0);
+    w->is_snoozed = snoozed_alerts(w) != 0;
+    if (left->t < w->reopened_at)
         w->reopened_ack_ends = w->reopened_at + REOPEN_WINDOW_S;
-    w->ack_ends = snooze != NULL ? snooze->t + snooze->span
-                  : timeout > 0  ? left->t + timeout
-                                 : NEVER;
+    w->ack_ends = timeout > 0 ? left->t + timeout : NEVER;
     return false;
 }
 
@@ -450,26 +447,57 @@ int new_alerts_due(const struct watch *w)
     return (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval);
 }
 
+void end_answer(struct watch *w, unsigned covered)
+{
+    unsigned expired = expired_alerts(w, covered & w->audible);
+
+    w->cause = w->ack != NULL ? w->ack : w->aside.ack;
+    snoozes_end(w, expired);
+    /* The answers that cover only other firings remain. */
+    w->aside.covered = covered & ~expired_alerts(w, covered) &
+                       (snoozed_alerts(w) | (w->last_answered & expired ? 0 : w->last_answered));
+    w->aside.ack = w->aside.covered != 0 ? w->cause : NULL;
+    w->aside.is_snoozed = snoozed_alerts(w) != 0;
+    restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
+}
+
+/* Returns whether the run has taken its last step, and has no call left to make. */
+static bool has_run_finished(const struct watch *w)
+{
+    if (w->level == NO_LEVEL || (w->step.check != NULL && !w->begins_run))
+        return false;
+    return w->now >= w->level_at + (w->is_low ? 0 : w->record->org.call_after);
+}
+
+/* Returns whether a run since the last answer has named all unanswered firings, and has finished.
+ */
+static bool returns_to_finished_run(const struct watch *w)
+{
+    if (w->level == NO_LEVEL || w->level_at <= w->acknowledged_at)
+        return false;
+    return next_levels(w) == 0 && !(w->audible & ~w->covered & ~w->named);
+}
+
 static void follow_acknowledgement(struct watch *w)
 {
     if (w->aside.ack != NULL &&
-        (w->ack != NULL || (w->paging != NO && !(w->audible & ~w->aside.covered)))) {
-        if (other_reading(w)) {
+        (w->ack != NULL || (w->audible != 0 && !(w->audible & ~w->aside.covered)))) {
+        /* M3: The earlier answer still covers its firings, unless a fault has hidden its end. */
+        if (!(is_faulty(w->paths, w->path, w->aside.ack->t, w->now) && other_reading(w))) {
             w->ack = w->ack != NULL ? w->ack : w->aside.ack;
             w->covered |= w->aside.covered;
             w->is_snoozed |= w->aside.is_snoozed;
-            if (w->aside.is_snoozed && w->ack->verb != SNOOZE)
-                w->ack_ends = w->aside.ends;
         }
-        if (w->ack != NULL || w->audible != 0)
-            w->aside.ack = NULL;
+        w->aside.ack = NULL;
+    }
+    /* An answer can also expire while the run for the other firings is paused. */
+    if (w->aside.ack != NULL && w->audible == 0 && w->paging != NO && other_reading(w)) {
+        w->ack = w->aside.ack;
     }
     EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
         w->covered |= other_reading(w) ? 0 : ONE(a);
     w->maybe_covered &= ~w->audible;
-    if (w->ack != NULL &&
-        w->now >= min_i64(w->ack_ends,
-                          w->suppressed == YES && !w->is_waiting ? NEVER : w->reopened_ack_ends)) {
+    if (w->ack != NULL && has_answer_ended(w)) {
         unsigned waited = 0; /* M2: The wait counts from the start of a firing. */
 
         EACH_IN (w->audible & ~w->covered, a)
@@ -479,16 +507,24 @@ static void follow_acknowledgement(struct watch *w)
              (waited && w->new_alerts_at + w->new_alerts_interval <= w->now)))
             allow_page(w, w->next);
         count_unsent_run(w);
-        w->cause = w->ack;
-        restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
+        end_answer(w, w->covered);
         if (w->next_standby_step - w->record->org.standby_delay > w->acknowledged_at)
             continue_on_standby(w);
     }
+    /* M3: A run for other firings postpones the end of an answer only until it has finished. */
+    if (w->ack == NULL && w->aside.ack != NULL && has_run_finished(w) &&
+        expired_alerts(w, w->audible & w->aside.covered))
+        end_answer(w, w->aside.covered);
     if (w->ack == NULL)
         return;
     if ((w->audible & ~w->covered) == 0) {
         count_unsent_run(w);
         w->step.check = NULL;
+    } else if (w->step.check == NULL && returns_to_finished_run(w)) {
+        set_acknowledgement_aside(w);
+        w->ack = NULL;
+        w->is_snoozed = false;
+        w->covered = w->maybe_covered = 0;
     } else if (w->step.check == NULL) {
         w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
         w->cause = w->cause > w->ack ? w->cause : w->ack;

@@ -38,6 +38,12 @@ struct promise {
     bool is_counted;
 };
 
+struct snooze {
+    int by, ends;
+    unsigned alerts;
+    bool only_extends; /* It has covered an unanswered firing, so it shortens no earlier snooze. */
+};
+
 /* Whether an incident inhibits others at each second. */
 struct source {
     uint8_t inhibits[RUN_MAX_S + 2];
@@ -78,7 +84,6 @@ struct watch {
     int unseen_gap_at;   /* The end of a gap that an outage has hidden from the nodes, or 0. */
     unsigned missed;     /* The firing alerts that no edge has accepted. */
     int missed_end;      /* When such an alert last resolved, or 0. */
-    unsigned snoozed;    /* The alerts whose later firings a snooze covers. */
     bool run_has_begun;  /* With `begins_run`, only the page is still waiting for its digest. */
     int renewed_at;      /* When the incident last reopened with new firings. */
     int named_at;        /* The last page of the global tier. */
@@ -89,17 +94,19 @@ struct watch {
     const struct event *cause; /* The event that last changed the state. */
 
     const struct event *ack, *request, *reassignment;
-    const struct event *changing_ack;   /* The last answer that was not a mere repetition. */
-    const struct event *acks[USERS];    /* Each user's part of `ack` and of `covered`. */
-    const struct event *snoozes[USERS]; /* A user's snooze outlasts their later acknowledgement. */
+    const struct event *changing_ack; /* The last answer that was not a mere repetition. */
+    const struct event *acks[USERS];  /* Each user's part of `ack` and of `covered`. */
+    struct snooze snoozes[16];        /* In order of time. */
+    size_t snoozes_n;
+    unsigned last_answered; /* The alerts of the newest answer. */
     unsigned covered_by[USERS], maybe_covered_by[USERS];
-    int ack_ends, reopened_ack_ends, new_alerts_at, new_alerts_interval;
+    int ack_ends, reopened_ack_ends; /* They apply to the firings that are not snoozed. */
+    int new_alerts_at, new_alerts_interval;
     bool is_snoozed;
     /* An acknowledgement that new alerts have ended. It may apply again if they resolve. */
     struct {
         const struct event *ack;
         unsigned covered;
-        int ends;
         bool is_snoozed;
     } aside;
     int team, assignee, primary, former_primary, primary_since;
@@ -154,6 +161,8 @@ void follow_bystanders(struct watch *w);
 
 /* time.c */
 void expect_second(struct watch *w);
+/* M3: Begins a run for the alerts of `covered` whose answers have run out. */
+void end_answer(struct watch *w, unsigned covered);
 /* M9: Returns the alerts to which a silence or an edge's inhibition applies. */
 unsigned suppressed_alerts(struct watch *w);
 /* M2: Returns when the page about an alert that is new in this second is due. */
@@ -161,6 +170,18 @@ int new_alerts_due(const struct watch *w);
 unsigned people_at(const struct watch *w, unsigned levels);
 enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
+
+/* snoozes.c */
+unsigned snoozed_alerts(const struct watch *w);
+/* Call it before the answer is added to `covered`. */
+void snoozes_note_answer(struct watch *w, const struct event *e, unsigned alerts);
+/* Removes the alerts from all snoozes. */
+void snoozes_forget(struct watch *w, unsigned alerts);
+/* Ends the snoozes that cover any of the alerts, and those of removed users. */
+void snoozes_end(struct watch *w, unsigned alerts);
+/* Returns the alerts of the set whose snooze or acknowledgement has run out. */
+unsigned expired_alerts(const struct watch *w, unsigned alerts);
+bool has_answer_ended(const struct watch *w);
 
 /* promises.c */
 struct promise *promise(struct watch *w, enum rule rule, const char *check, unsigned people,
