@@ -34,7 +34,8 @@ void restart(struct watch *w, enum rule rule, const char *check)
     w->ack = NULL;
     w->is_snoozed = w->reached_in_round = w->goes_to_root = false;
     w->covered = w->maybe_covered = w->covered_on_standby = w->paged = w->called = 0;
-    w->level = w->policy_level = NO_LEVEL;
+    w->level = w->policy_level = w->retried = NO_LEVEL;
+    w->reached_users = 0;
     w->round = 0;
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++)
         p->is_optional |= p->what == A_CALL && !p->is_requested; /* The rules start again. */
@@ -179,6 +180,8 @@ static void acknowledge(struct watch *w, const struct event *e)
     unsigned alerts = m != NULL ? answered_alerts(w, m) : listed_alerts(w);
     int timeout = w->record->org.ack_timeout, node = __builtin_ctz(e->nodes);
 
+    if (w->responder != NULL && e->by == w->responder->user)
+        w->responder = NULL;
     if (alerts == 0 || (e->response == NO_RESPONSE && other_reading(w)))
         return;
     alerts &= ~ENDED_FIRING;
@@ -256,6 +259,19 @@ static void acknowledge(struct watch *w, const struct event *e)
     }
 }
 
+/* M4: Replaces each level that pages only the user who escalates with the next one. */
+static unsigned skip_requester(const struct watch *w, unsigned levels)
+{
+    unsigned requester = ONE(w->request->by);
+
+    if (HAS(levels, PRIMARY) && people_at(w, ONE(PRIMARY)) == requester)
+        return (levels & ~ONE(PRIMARY)) | ONE(SECONDARY);
+    if (HAS(levels, SECONDARY) && people_at(w, ONE(SECONDARY)) == requester)
+        return (levels & ~ONE(SECONDARY)) |
+               ONE(w->round < (int)HAS(w->record->org.repeats, w->team) ? PRIMARY : ROOT);
+    return levels;
+}
+
 static void escalate(struct watch *w)
 {
     bool was_acknowledged = w->ack != NULL;
@@ -265,11 +281,16 @@ static void escalate(struct watch *w)
         is_at_start || w->level >= ASSIGNEE
             ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
             : w->next |
-                  (w->begins <= w->now + EARLY_S || w->next == 0 || w->begins_run ||
+                  (w->begins <= w->now + EARLY_S || w->next == 0 || w->begins_run || w->is_retry ||
                            (was_acknowledged &&
                             (w->goes_to_root || ((w->is_low || w->is_waiting) && w->level == ROOT)))
                        ? ONE(PRIMARY) | ONE(SECONDARY) | ONE(ROOT)
                        : 0);
+
+    /* M4: The first step would page the same person again. */
+    bool skips_primary = w->level == ACKNOWLEDGER && w->level_at > w->acknowledged_at &&
+                         w->begins > w->now + EARLY_S &&
+                         people_at(w, ONE(ACKNOWLEDGER)) == ONE(w->primary);
 
     if (w->step.check != NULL && w->begins <= w->now + EARLY_S)
         allow_page(w, w->next);
@@ -286,7 +307,9 @@ static void escalate(struct watch *w)
     /* A policy that has ended starts again. */
     if (w->level == NO_LEVEL || (was_acknowledged && (levels != w->next || w->level == ASSIGNEE)))
         levels |= ONE(first_level(w));
+    levels = skip_requester(w, skips_primary ? ONE(SECONDARY) : levels);
     w->has_diverged |= levels != w->next;
+    w->reached_users |= ONE(w->request->by);
     promise_step(w, TRUTHFUL, "escalate", levels, w->now);
 }
 
@@ -302,7 +325,8 @@ static void request(struct watch *w, const struct event *e)
         (w->ack == NULL || w->changing_ack < last) && e->t - last->t <= retry &&
         !((e->t - last->t == retry || w->acknowledged_at >= last->t) && other_reading(w));
 
-    if (e->response == CONFLICT && w->suppressed == YES && (e->verb != ESCALATE || w->next != 0))
+    if (e->response == CONFLICT && w->suppressed == YES &&
+        (e->verb != ESCALATE || (people_at(w, w->next) & ~ONE(e->by))))
         judge(w, TRUTHFUL, "request_rejected", e->by,
               is_unaware(w, __builtin_ctz(e->nodes)) ? SENDER_UNAWARE : FAILED);
     if (e->response > ACCEPTED || is_retry || (e->response == NO_RESPONSE && other_reading(w)))
@@ -316,6 +340,7 @@ static void request(struct watch *w, const struct event *e)
         struct promise *p = promise(w, TRUTHFUL, "responder", ONE(e->user), w->now);
 
         p->is_requested = true;
+        w->responder = e;
         uses(w, FEATURE_RESPONDERS);
         return;
     }
@@ -344,6 +369,7 @@ static void resolve(struct watch *w, const struct event *e)
 {
     w->resolved_while_suppressed = w->suppressed != NO;
     w->is_open = false;
+    w->responder = NULL;
     w->resolved_at = w->now;
     w->notified_by = 0;
     w->reopened_ack_ends = NEVER;
@@ -749,7 +775,7 @@ void expect_event(struct watch *w, const struct event *e)
         w->aside.ack = NULL;
         count_unsent_run(w);
         restart(w, TRUTHFUL, "unacknowledge");
-        w->paged = ONE(e->by);
+        w->paged = w->reached_users = ONE(e->by);
         if (people_at(w, w->next) == ONE(e->by) && w->team != TEAM_ROOT)
             w->next = w->assignee != NOBODY ? w->next | ONE(PRIMARY) : ONE(SECONDARY);
     }

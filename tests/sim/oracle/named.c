@@ -352,7 +352,9 @@ static int allowed_wait(const struct checker *c, enum tier tier)
     /* On standby, twins share their steps and the spacing of their pages. */
     if (tier == STANDBY_TIER && c->declared->twin != 0)
         step = (int)max_i64(org->standby_delay, NEW_ALERTS_INTERVAL_S);
-    return wait + step + (is_spaced(c) ? NEW_ALERTS_WAIT_S : 0) + (org->digests ? DIGEST_S : 0);
+    /* M4: A leading `wait` step replaces the wait for new firings. */
+    return (int)max_i64(wait, is_spaced(c) ? NEW_ALERTS_WAIT_S : 0) + step +
+           (org->digests ? DIGEST_S : 0);
 }
 
 static void judge_firing(struct checker *c, int alert)

@@ -168,11 +168,32 @@ unsigned next_levels(const struct watch *w)
         return ONE(first_level(w));
     if (w->level == ASSIGNEE) /* M4 */
         return ONE(w->team != TEAM_ROOT ? PRIMARY : ROOT);
+    if (w->retried != NO_LEVEL)
+        return 0;
     if (w->level == PRIMARY)
         return ONE(SECONDARY);
     if (w->level == SECONDARY && w->round < (int)HAS(org->repeats, w->team))
         return ONE(PRIMARY);
     return stops && (w->level == SECONDARY || w->is_low) ? 0 : ONE(ROOT);
+}
+
+/* M4: Before a policy stops, it retries each step that has reached no one, once. */
+static unsigned level_to_retry(const struct watch *w)
+{
+    for (int level = (int)w->retried + 1; level <= SECONDARY && HAS(w->record->org.stops, w->team);
+         level++) {
+        if (!(people_at(w, ONE(level)) & w->reached_users))
+            return ONE(level);
+    }
+    return 0;
+}
+
+void follow_retry(struct watch *w)
+{
+    if (!w->is_retry || w->step.check == NULL || w->now >= w->begins)
+        return;
+    w->next = level_to_retry(w);
+    w->step.check = w->next != 0 ? w->step.check : NULL;
 }
 
 void count_spaced_run(struct watch *w)
@@ -217,8 +238,13 @@ static void take_step(struct watch *w, const struct message *m, enum level level
         w->paged = w->called = 0;
         w->reached_in_round = false;
     }
-    if ((w->ack != NULL || w->begins_run) && !is_repeat && !resumes)
+    if ((w->ack != NULL || w->begins_run) && !is_repeat && !resumes) {
         count_spaced_run(w);
+        w->reached_users = 0;
+    }
+    if (!is_repeat)
+        w->retried = w->is_retry ? level : NO_LEVEL;
+    w->reached_users |= is_reached ? ONE(m->to) : 0;
     if (w->ack != NULL &&
         level != ACKNOWLEDGER) { /* The acknowledger is off call, so the policy has restarted. */
         set_acknowledgement_aside(w);
@@ -247,8 +273,11 @@ static void take_step(struct watch *w, const struct message *m, enum level level
     if (!is_reached)
         w->step.due = (int)min_i64(w->step.due, w->now + UNDELIVERED_NEXT_S + REPORT_S +
                                                     (w->record->org.call_after > 0 ? DIGEST_S : 0));
-    if (w->next == 0)
-        w->step.check = NULL;
+    if (w->next == 0) {
+        w->next = level_to_retry(w);
+        w->is_retry = w->next != 0;
+        w->step.check = w->is_retry ? "unreached_step" : NULL;
+    }
 }
 
 /* Returns the levels that name the user. A page that was being sent at a shift change counts. */
@@ -639,6 +668,7 @@ void pages_judge(struct watch *w, const struct message *m)
                      : 0;
     if (sites & ~m->sites[w->declared.incident])
         judge(w, TRUTHFUL, "site_left_out", m->to, FAILED);
+    w->reached_users |= m->delivery == DELIVERED && m->node >= G1 ? ONE(m->to) : 0;
     if (m->delivery == DELIVERED && m->method != BY_CALL)
         w->last_page[m->method == BY_STANDBY][m->to] = m;
 }

@@ -5,6 +5,7 @@
 
 /* A node takes over the step of another node when it is overdue by this time. */
 #define TAKEOVER_S 5
+#define RESPONDER_WAIT_S 300
 
 static struct promise new_promise(const struct watch *w, enum rule rule, const char *check, int due)
 {
@@ -46,7 +47,8 @@ void promise_step(struct watch *w, enum rule rule, const char *check, unsigned l
     w->next = levels;
     w->not_before = 0;
     w->begins = w->now;
-    w->begins_run = w->run_has_begun = w->may_repeat = w->repeat_restarts_delay = false;
+    w->is_retry = w->begins_run = w->run_has_begun = w->may_repeat = w->repeat_restarts_delay =
+        false;
 }
 
 /* R2: An edge passes an alert that the global tier has confirmed to its peer only on standby. */
@@ -261,8 +263,24 @@ static bool is_paused(const struct watch *w)
            next_contact(w->paths, sites_of(w->audible & ~w->covered), w->level_at) > w->now;
 }
 
+/* M4: The user who added a responder is notified if that responder does not answer. */
+static void check_responder(struct watch *w)
+{
+    const struct event *e = w->responder;
+    int due = e->t + w->record->org.call_after + RESPONDER_WAIT_S;
+    bool is_notified = false;
+
+    if (w->now != due + DIGEST_S + SLACK_S || is_faulty(w->paths, w->path, e->t, w->now))
+        return;
+    VEC_EACH (&w->record->messages, const struct message, m)
+        is_notified |= m->reports_no_answer && (int)m->to == e->by && m->t > e->t && m->t <= w->now;
+    judge(w, TRUTHFUL, "responder_overdue", e->by, is_notified ? MET : FAILED);
+}
+
 void promises_check(struct watch *w)
 {
+    if (w->responder != NULL)
+        check_responder(w);
     if (w->paging == NO)
         w->begins = (int)max_i64(w->begins, w->now);
     if (w->step.check != NULL && (w->paging != YES || is_paused(w)))

@@ -78,6 +78,10 @@ unsigned people_at(const struct watch *w, unsigned levels)
                           [ACKNOWLEDGER] = w->ack != NULL ? w->ack->by : NOBODY};
     unsigned set = 0;
 
+    /* M4: The acknowledger goes first only as the assignee or a recipient of the first step. */
+    if (people[ACKNOWLEDGER] != w->assignee &&
+        people[ACKNOWLEDGER] != people[w->team != TEAM_ROOT ? PRIMARY : ROOT])
+        people[ACKNOWLEDGER] = NOBODY;
     EACH_IN (levels, level)
         set |= ONE(people[level]);
     return set & ~ONE(NOBODY);
@@ -430,7 +434,7 @@ static void follow_suppression(struct watch *w)
     if (!w->is_low)
         w->high_at = w->now;
     else if (w->high_at == w->now - 1 && w->level != NO_LEVEL && w->ack == NULL &&
-             next_levels(w) == 0 && w->step.rule != TRUTHFUL && !w->begins_run) {
+             next_levels(w) == 0 && w->step.rule != TRUTHFUL && !w->begins_run && !w->is_retry) {
         if (w->begins <= w->now)
             allow_page(w, w->next);
         w->step.check = NULL;
@@ -442,9 +446,27 @@ static void follow_suppression(struct watch *w)
     w->inhibited_at = w->inhibited != NO ? w->now : w->inhibited_at;
 }
 
-int new_alerts_due(const struct watch *w)
+/* M4: A leading `wait` step replaces the usual wait for new firings. */
+int new_firing_wait(const struct watch *w)
 {
-    return (int)max_i64(w->now + NEW_ALERTS_WAIT_S, w->new_alerts_at + w->new_alerts_interval);
+    return w->record->org.wait[w->team] > 0 ? w->record->org.wait[w->team] : NEW_ALERTS_WAIT_S;
+}
+
+void promise_spaced_run(struct watch *w, const char *check, unsigned levels)
+{
+    promise_step(w, PAGED, check, levels, w->now);
+    w->step.wait = new_firing_wait(w);
+    w->step.wait_step = 0;
+    w->step.due = (int)max_i64(w->now + w->step.wait, w->new_alerts_at + w->new_alerts_interval);
+}
+
+int first_start(const struct watch *w, unsigned alerts)
+{
+    int first = NEVER;
+
+    EACH_IN (alerts, a)
+        first = (int)min_i64(first, w->firing_began[a]);
+    return first;
 }
 
 void end_answer(struct watch *w, unsigned covered)
@@ -498,10 +520,9 @@ static void follow_acknowledgement(struct watch *w)
         w->covered |= other_reading(w) ? 0 : ONE(a);
     w->maybe_covered &= ~w->audible;
     if (w->ack != NULL && has_answer_ended(w)) {
-        unsigned waited = 0; /* M2: The wait counts from the start of a firing. */
+        /* M2: The wait counts from the start of a firing. */
+        bool waited = first_start(w, w->audible & ~w->covered) + new_firing_wait(w) <= w->now;
 
-        EACH_IN (w->audible & ~w->covered, a)
-            waited |= w->firing_began[a] + NEW_ALERTS_WAIT_S <= w->now;
         if (w->step.check != NULL &&
             (w->step.due <= w->now ||
              (waited && w->new_alerts_at + w->new_alerts_interval <= w->now)))
@@ -528,15 +549,18 @@ static void follow_acknowledgement(struct watch *w)
     } else if (w->step.check == NULL) {
         w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
         w->cause = w->cause > w->ack ? w->cause : w->ack;
-        promise_step(w, PAGED, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)),
-                     new_alerts_due(w));
+        promise_spaced_run(w, "new_alerts", ONE(ACKNOWLEDGER) | ONE(first_level(w)));
         continue_on_standby(w);
-        w->step.wait = NEW_ALERTS_WAIT_S;
-        if (w->level != NO_LEVEL &&
-            w->level_at > w->ack->t) /* An unanswered escalation may continue, or resume (R9). */
+        /* An unanswered run may continue or resume (R9), unless its firings have ended (M4). */
+        if (w->level != NO_LEVEL && w->level_at > w->ack->t &&
+            w->now <= w->unanswered_at + REOPEN_WINDOW_S + SLACK_S)
             w->next |= next_levels(w) | ONE(w->level);
+        else if (!is_faulty(w->paths, w->path, w->opened_at, w->step.due) &&
+                 !w->record->org.digests)
+            w->not_before = first_start(w, w->members & ~w->covered) + w->step.wait;
         w->step.cause = w->ack;
-    } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made && w->now >= w->step.due &&
+    } else if (w->level == ACKNOWLEDGER && w->level_at >= w->step.made &&
+               (w->now >= w->step.due || people_at(w, ONE(ACKNOWLEDGER)) == 0) &&
                w->suppressed == NO) {
         set_acknowledgement_aside(w);
         restart(w, ESCALATES, "new_alerts_unanswered");
@@ -566,8 +590,7 @@ static void follow_unnamed(struct watch *w)
         w->next = 0;
         w->begins_run = false;
     } else if ((alerts & ~w->named) && !w->begins_run) {
-        promise_step(w, PAGED, "new_firing", ONE(first_level(w)), new_alerts_due(w));
-        w->step.wait = NEW_ALERTS_WAIT_S;
+        promise_spaced_run(w, "new_firing", ONE(first_level(w)));
         w->step.senders = GLOBALS;
         w->begins_run = true;
     }
@@ -581,8 +604,8 @@ static void follow_unnamed(struct watch *w)
     }
     /* The wait begins when the global tier can receive the alert. */
     if (w->begins_run && !(w->paths->at[w->now].connected & sites_of(alerts & ~w->named)))
-        w->step.due = (int)max_i64(w->step.due, after_failover(w->paths, w->path, true, w->now) +
-                                                    NEW_ALERTS_WAIT_S);
+        w->step.due = (int)max_i64(w->step.due,
+                                   after_failover(w->paths, w->path, true, w->now) + w->step.wait);
 }
 
 /* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */
@@ -622,10 +645,13 @@ void expect_second(struct watch *w)
     if (w->team == NO_TEAM) /* A new incident has opened. */
         follow_people(w);
     follow_suppression(w);
+    follow_retry(w);
     follow_acknowledgement(w);
     follow_unnamed(w);
     if (w->firing & ~w->doubtful & ~in_doubt & (w->is_open ? EDGES : ~w->bystanders))
         w->last_firing_at = w->now;
+    if (w->firing & ~w->dismissed & ~w->bystanders & ~w->covered)
+        w->unanswered_at = w->now;
     unanswered = w->audible & ~w->covered;
     w->paging = unanswered == 0 || w->suppressed == YES                                  ? NO
                 : w->suppressed == MAYBE || (unanswered & ~w->doubtful & ~in_doubt) == 0 ? MAYBE

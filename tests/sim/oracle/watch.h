@@ -87,6 +87,7 @@ struct watch {
     bool run_has_begun;  /* With `begins_run`, only the page is still waiting for its digest. */
     int renewed_at;      /* When the incident last reopened with new firings. */
     int named_at;        /* The last page of the global tier. */
+    int unanswered_at;   /* The last second at which an unanswered alert was firing. */
     int first_firing_at; /* It precedes opened_at if a forced resolve missed an alert. */
     int last_firing_at;  /* The last second at which a sender had a firing alert. */
     bool is_open, is_flapping, resolved_while_suppressed;
@@ -94,6 +95,7 @@ struct watch {
     const struct event *cause; /* The event that last changed the state. */
 
     const struct event *ack, *request, *reassignment;
+    const struct event *responder;    /* A request for a responder that nothing has ended. */
     const struct event *changing_ack; /* The last answer that was not a mere repetition. */
     const struct event *acks[USERS];  /* Each user's part of `ack` and of `covered`. */
     struct snooze snoozes[16];        /* In order of time. */
@@ -135,6 +137,10 @@ struct watch {
     /* The users who were paged since the policy started, and those whom a call or a request has
      * reached. */
     unsigned paged, called;
+    /* M4: The users whom the run has reached, and the last level that it has retried. */
+    unsigned reached_users;
+    enum level retried;
+    bool is_retry; /* `step` retries a level that has reached no one. */
     const struct message *unconfirmed_notice[USERS];
     /* M6: Standby sees only its own site, so it judges for itself whether the incident flaps. */
     int standby_notified_at[SITES];
@@ -165,8 +171,11 @@ void expect_second(struct watch *w);
 void end_answer(struct watch *w, unsigned covered);
 /* M9: Returns the alerts to which a silence or an edge's inhibition applies. */
 unsigned suppressed_alerts(struct watch *w);
-/* M2: Returns when the page about an alert that is new in this second is due. */
-int new_alerts_due(const struct watch *w);
+int new_firing_wait(const struct watch *w);
+/* M2: Promises a run for a firing that is new in this second. */
+void promise_spaced_run(struct watch *w, const char *check, unsigned levels);
+/* Returns when the oldest firing of these alerts began. */
+int first_start(const struct watch *w, unsigned alerts);
 unsigned people_at(const struct watch *w, unsigned levels);
 enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
@@ -197,6 +206,8 @@ bool is_unaware(const struct watch *w, int node);
 /* pages.c */
 unsigned next_levels(const struct watch *w);
 void count_spaced_run(struct watch *w);
+/* Withdraws the retry of a step whose recipient has been reached in the meantime. */
+void follow_retry(struct watch *w);
 void pages_judge(struct watch *w, const struct message *m);
 
 /* messages.c */
