@@ -434,8 +434,11 @@ static void fire_again(struct watch *w, const struct event *e)
     }
     w->is_open = true;
     w->reopened_at = w->now;
-    w->renewed_at = gap >= notice_due ? w->now : w->renewed_at;
-    w->named &= gap >= notice_due ? 0 : EDGES;
+    if (gap >= notice_due) {
+        w->renewed_at = w->now;
+        w->named = 0;
+        w->new_alerts_interval = 0; /* M2: The spacing starts again. */
+    }
     w->is_flapping |=
         gap >= notice_due || (w->notified_at >= w->resolved_at && (w->notified_by & GLOBALS));
     /* M1: The resolved notification has not become due, so the other gaps keep their full length.
@@ -512,6 +515,7 @@ static void end_gap(struct watch *w, int alert)
         is_new = !is_new;
     EACH_IN (!is_new && HAS(w->dismissed, alert) ? w->dismissed : 0, a)
         w->firing_ends[a] = w->gap_ends[a];
+    w->returned_at[alert] = is_new ? 0 : w->now;
     if (!is_new && !w->declared.churn)
         return;
     w->firing_began[alert] = w->now;

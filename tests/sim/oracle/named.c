@@ -25,6 +25,7 @@ struct firing {
     int seen_at;      /* The last second before its gap. */
     int forwarded_at; /* When it could first reach the global tier, or 0. */
     int starts;       /* The startsAt of its latest post. */
+    int returned_at;  /* The end of its last gap that was not in doubt. */
     int covered_until;
     int waited; /* The seconds in which it could have been named. */
     enum tier tier;
@@ -38,6 +39,8 @@ struct occurrence {
     unsigned sites;
     int snoozed_until[ALERTS];
     int spacing, spaced_at; /* The least time between pages about new alerts, and its start. */
+    int paged_at;
+    int stranded_at; /* The last second after a page at which no named firing was left. */
     bool is_flapping, was_paged, was_answered, was_requested;
 };
 
@@ -137,6 +140,8 @@ static void follow_firings(struct checker *c)
     }
     c->is.is_flapping |= is_open && r->firing != 0 && c->is.sites != 0 &&
                          c->now - c->firing_at >= NOTICE_DUE_S - c->margin;
+    if (is_notice_due(c))
+        c->is.spacing = 0; /* M2 */
     for (int a = 0; a < ALERTS; a++) {
         struct firing *f = &c->firings[a];
 
@@ -262,7 +267,8 @@ static bool is_spaced(const struct checker *c)
 
 static void on_message(struct checker *c, const struct message *m)
 {
-    bool has_news = false;
+    /* M2: A page also counts for the spacing if no named firing was left. */
+    bool has_news = false, is_extra = c->is.was_paged && c->now <= c->is.stranded_at + DIGEST_S;
 
     for (int a = 0; a < ALERTS; a++) {
         struct firing *f = &c->firings[a];
@@ -279,12 +285,35 @@ static void on_message(struct checker *c, const struct message *m)
             f->waited = 0; /* This page could not tell anyone of it, so it waits for the next. */
         }
     }
-    if (has_news && is_spaced(c)) {
+    if (has_news && (is_spaced(c) || is_extra)) {
         c->is.spacing = (int)min_i64(NEW_ALERTS_INTERVAL_MAX_S,
                                      max_i64(NEW_ALERTS_INTERVAL_S, 2L * c->is.spacing));
         c->is.spaced_at = c->now;
     }
     c->is.was_paged |= m->is_page;
+    c->is.paged_at = m->is_page ? c->now : c->is.paged_at;
+}
+
+/* M2: A firing counts as new if it returns from a gap and lasts for reopen_window without a page.
+ */
+static void follow_named(struct checker *c)
+{
+    const struct reported *r = &c->reports->at[c->now];
+    unsigned returned = r->firing & ~(r[-1].firing | r[-1].in_doubt | r[-1].stale), named = 0;
+
+    EACH_IN (r->firing, a) {
+        struct firing *f = &c->firings[a];
+
+        f->returned_at = HAS(returned, a) ? c->now : f->returned_at;
+        named |= f->is_named ? ONE(a) : 0;
+        if (!f->is_named || c->is.was_answered || c->now != f->returned_at + REOPEN_WINDOW_S)
+            continue;
+        if (c->is.paged_at < f->returned_at && !is_faulty(c->paths, c->is.sites, f->began, c->now))
+            f->is_named = false;
+        f->waited = 0;
+    }
+    if (c->is.was_paged && !(named & ~maybe_suppressed(c)))
+        c->is.stranded_at = c->now;
 }
 
 /* ---- Waiting ---- */
@@ -368,8 +397,9 @@ static void judge_firing(struct checker *c, int alert)
     f->tier_since = tier == f->tier ? f->tier_since : c->now;
     f->tier = tier;
     f->is_waiting = is_owed && tier != NO_TIER && HAS(c->reports->at[c->now].firing, alert);
-    f->waited =
-        is_owed && c->now >= c->is.spaced_at + c->is.spacing ? f->waited + f->is_waiting : 0;
+    f->waited = is_owed && (!is_spaced(c) || c->now >= c->is.spaced_at + c->is.spacing)
+                    ? f->waited + f->is_waiting
+                    : 0;
     f->has_failed = f->is_waiting && f->waited > allowed_wait(c, tier) + GRACE_S &&
                     c->now - f->tier_since > SETTLE_S;
     if (f->has_failed)
@@ -396,6 +426,7 @@ static void judge_incident(struct checker *c)
         follow_firings(c);
         if (c->declared->kind >= KIND_SYMPTOM)
             follow_inhibition(c);
+        follow_named(c);
         for (; event < r->events.n && r->events.v[event].t <= c->now; event++)
             on_event(c, &r->events.v[event]);
         for (; message < r->messages.n && r->messages.v[message].t <= c->now; message++) {

@@ -39,7 +39,7 @@ struct tally {
     uint64_t obligations[RULES][2][OUTCOMES];
     /* For each feature, the features that affected the same incident. */
     unsigned combined[FEATURES];
-    struct choice choices[64]; /* An unused element has no function. */
+    struct choice choices[96]; /* An unused element has no function. */
 };
 
 struct failure {

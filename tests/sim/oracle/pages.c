@@ -262,6 +262,7 @@ static void take_step(struct watch *w, const struct message *m, enum level level
     w->level = level;
     w->policy_level = level != ASSIGNEE ? level : w->policy_level;
     w->level_at = w->now;
+    w->step_began = is_repeat ? w->step_began : w->begins - 1;
     w->step_page =
         (struct event){.t = m->t, .incident = w->declared.incident, .nodes = ONE(m->node)};
     w->reached |= is_reached;
@@ -423,6 +424,8 @@ static bool may_be_called(const struct watch *w, const struct message *m)
     bool is_due = w->step.check != NULL &&
                   (w->now + EARLY_S >= min_i64(w->begins, w->step.due - DIGEST_S) || w->may_repeat);
 
+    if (w->extra_page.check != NULL && HAS(w->extra_page.people, m->to))
+        return true;
     for (const struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
         if (p->check != NULL && p->people == ONE(m->to) && p->what == A_PAGE)
             return true;
@@ -650,7 +653,7 @@ void pages_judge(struct watch *w, const struct message *m)
         judge(w, ONCE, "", m->to, MET);
         if (m->method == BY_STANDBY)
             judge_standby_page(w, m);
-        else
+        else if (!take_extra_page(w, m))
             judge_policy_page(w, m, is_named);
         if (m->delivery == TO_BE_RETRIED)
             promise(w, PAGED, "retry", ANYONE, w->now);

@@ -287,6 +287,8 @@ void promises_check(struct watch *w)
         w->step.due = (int)max_i64(w->step.due, w->now + 1 + w->step.wait_step);
     if (w->step.check != NULL)
         check(w, &w->step);
+    if (w->extra_page.check != NULL)
+        check(w, &w->extra_page);
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
         bool is_owed = p->what == A_NOTICE ? !w->is_open
                        : p->is_requested   ? w->is_open

@@ -568,46 +568,6 @@ static void follow_acknowledgement(struct watch *w)
     }
 }
 
-/* M2: A firing that no page has named starts a finished policy again. */
-static void follow_unnamed(struct watch *w)
-{
-    unsigned alerts = w->audible & ~(w->outranks ? silenced_alerts(w) : 0);
-
-    if (w->ack != NULL || w->level == NO_LEVEL || (w->step.check != NULL && !w->begins_run))
-        return;
-    /* The step is about to be repeated after a wrong resolved notification. */
-    if (((w->may_repeat && w->notified_at >= w->resolved_at) ||
-         (w->now == w->reopened_at && w->now == w->resolved_at + NOTICE_DUE_S)) &&
-        w->now <= w->reopened_at + DIGEST_S + SLACK_S && w->renewed_at < w->reopened_at)
-        return;
-    EACH_IN (alerts & w->maybe_named & ~w->named, a)
-        w->named |= other_reading(w) ? 0 : ONE(a);
-    w->maybe_named &= ~alerts;
-    if (!(alerts & ~w->named) && w->begins_run && !w->run_has_begun && w->record->org.digests)
-        w->run_has_begun = other_reading(w);
-    if (!(alerts & ~w->named) && w->begins_run && !w->run_has_begun) {
-        w->step.check = NULL;
-        w->next = 0;
-        w->begins_run = false;
-    } else if ((alerts & ~w->named) && !w->begins_run) {
-        promise_spaced_run(w, "new_firing", ONE(first_level(w)));
-        w->step.senders = GLOBALS;
-        w->begins_run = true;
-    }
-    /* The run still has a call to make, or resumes its last step (R9). Either names the firing. */
-    for (const struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
-        bool resumes = p->what == A_PAGE && p->made == w->resumed_at && w->record->org.digests;
-
-        if (w->begins_run && p->check != NULL && (p->what == A_CALL || resumes) && !p->is_counted &&
-            !p->is_requested && w->now <= p->due + DIGEST_S)
-            w->step.due = (int)max_i64(w->step.due, w->now);
-    }
-    /* The wait begins when the global tier can receive the alert. */
-    if (w->begins_run && !(w->paths->at[w->now].connected & sites_of(alerts & ~w->named)))
-        w->step.due = (int)max_i64(w->step.due,
-                                   after_failover(w->paths, w->path, true, w->now) + w->step.wait);
-}
-
 /* R4: Returns whether the global tier had the time to tell the site to hold these alerts. */
 static bool is_held(struct watch *w, int site)
 {

@@ -79,7 +79,8 @@ struct watch {
     const struct event *posts[ALERTS], *end;
     /* M1: When each alert's firing began, and when it ends if its current gap lasts. */
     int firing_began[ALERTS], firing_ends[ALERTS];
-    int gap_ends[ALERTS]; /* `firing_ends` if the resolved notification does not become due. */
+    int returned_at[ALERTS]; /* When the firing last returned from a gap, or 0. */
+    int gap_ends[ALERTS];    /* `firing_ends` if the resolved notification does not become due. */
     bool dismissed_while_flapping;
     int unseen_gap_at;   /* The end of a gap that an outage has hidden from the nodes, or 0. */
     unsigned missed;     /* The firing alerts that no edge has accepted. */
@@ -130,7 +131,10 @@ struct watch {
     int round, level_at, not_before, next_standby_step;
     unsigned next;
     struct promise step, promises[32];
-    struct event step_page;                 /* When and where the current level was paged. */
+    struct promise extra_page; /* M2: The page for unnamed firings that precedes `step`. */
+    bool is_stranded;          /* The run has only unnamed firings. */
+    int step_began;            /* The earliest time at which the current step can have begun. */
+    struct event step_page;    /* When and where the current level was paged. */
     bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
     bool begins_run; /* M2: The policy has finished, and `step` starts it again. */
     bool reached, reached_in_round, goes_to_root;
@@ -179,6 +183,11 @@ int first_start(const struct watch *w, unsigned alerts);
 unsigned people_at(const struct watch *w, unsigned levels);
 enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
+
+/* unnamed.c */
+void follow_unnamed(struct watch *w);
+/* Keeps `extra_page` if the message is that page, and returns whether it is. */
+bool take_extra_page(struct watch *w, const struct message *m);
 
 /* snoozes.c */
 unsigned snoozed_alerts(const struct watch *w);
