@@ -532,6 +532,16 @@ static void end_gap(struct watch *w, int alert)
     w->covered_on_standby &= ~ONE(alert);
 }
 
+/* M1: A recurrence counts as new once the other replica has failed to prove the gap false. */
+void follow_doubt(struct watch *w)
+{
+    EACH_IN (w->reports->at[w->now].renewed & w->firing & ~w->dismissed, a) {
+        w->firing_ends[a] = 0;
+        end_gap(w, (int)a);
+        w->unseen_gap_at = w->now;
+    }
+}
+
 /* M1: A later startsAt shows a gap whose resolve no edge has accepted. Its length is unknown, and
  * an episode that may be new counts as new. */
 static void note_missed_resolve(struct watch *w, const struct event *e)

@@ -26,6 +26,7 @@ struct firing {
     int forwarded_at; /* When it could first reach the global tier, or 0. */
     int starts;       /* The startsAt of its latest post. */
     int returned_at;  /* The end of its last gap that was not in doubt. */
+    int absent_at;    /* The last second of any gap. */
     int covered_until;
     int waited; /* The seconds in which it could have been named. */
     enum tier tier;
@@ -39,7 +40,7 @@ struct occurrence {
     unsigned sites;
     int snoozed_until[ALERTS];
     int spacing, spaced_at; /* The least time between pages about new alerts, and its start. */
-    int paged_at;
+    int paged_at, answered_at;
     int stranded_at; /* The last second after a page at which no named firing was left. */
     bool is_flapping, was_paged, was_answered, was_requested;
 };
@@ -148,8 +149,14 @@ static void follow_firings(struct checker *c)
         if (c->now - f->seen_at > REOPEN_WINDOW_S + c->margin || is_notice_due(c) ||
             (HAS(r->started, a) && (c->declared->churn || (c->declared->once && f->is_forced))))
             *f = (struct firing){0};
+        /* M1: A recurrence is new once the doubt has ended, unless a page or an answer followed it.
+         */
+        if (HAS(r->renewed, a) && max_i64(c->is.paged_at, c->is.answered_at) <= f->absent_at &&
+            !is_faulty(c->paths, c->is.sites, c->now - EXPIRES_S, c->now))
+            *f = (struct firing){0};
         if (f->began == 0 && HAS(r->firing, a))
             *f = (struct firing){.began = c->now, .covered_until = c->is.snoozed_until[a]};
+        f->absent_at = HAS(r->firing, a) ? f->absent_at : c->now;
         if (HAS(r->firing | r->stale, a))
             f->seen_at = c->now;
         if (f->forwarded_at == 0 && (r->holders[a] & GLOBALS || ((c->paths->at[c->now].connected |
@@ -194,6 +201,7 @@ static void answer(struct checker *c, const struct event *e)
     int span = e->span > 0 ? e->span : e->verb == FORCE_RESOLVE ? 0 : c->record->org.ack_timeout;
 
     c->is.was_answered = true;
+    c->is.answered_at = c->now;
     for (int a = 0; a < ALERTS; a++) {
         struct firing *f = &c->firings[a];
 

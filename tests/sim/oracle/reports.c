@@ -2,6 +2,9 @@
 
 /* After an edge restarts or resumes, senders have this long to repeat their alerts. */
 #define GRACE_PERIOD_S 300
+/* M1: A replica that has not posted for this long has missed two resends. */
+#define AWAITED_S 135
+#define NOTICE_DUE_S 15
 
 /* The posts of one replica that have the same startsAt. */
 struct report {
@@ -9,6 +12,7 @@ struct report {
     int starts, expires, grace_ends;
     unsigned interrupted; /* The edges that have been down since they last received it. */
     unsigned edges;       /* The edges that may have it as firing. */
+    int awaited_until;    /* After another replica has resolved the alert. Otherwise, it is 0. */
     bool is_withdrawn;    /* The replica has posted a resolve. */
     bool is_resolved;     /* An edge has accepted that resolve. */
 };
@@ -16,6 +20,7 @@ struct report {
 struct alert {
     bool is_repeated;
     int ends; /* When it expires, or when its current gap began. */
+    int gap;  /* The length of its last gap. */
     unsigned holders;
     struct {
         struct report *v;
@@ -45,7 +50,14 @@ static bool fire(struct alert *a, const struct event *post)
     r->edges |= a->is_repeated ? post->nodes : sites_of(post->nodes);
     r->interrupted &= ~post->nodes;
     r->is_withdrawn = r->is_resolved = false;
+    r->awaited_until = 0;
     if (post->response == ACCEPTED) {
+        /* M1: A new startsAt ends the wait for the replica's old one. */
+        VEC_EACH (&a->reports, struct report, old) {
+            if (old->replica == r->replica)
+                old->awaited_until = (int)min_i64(old->awaited_until, post->t);
+        }
+        a->gap = a->ends > post->t ? a->gap : post->t - a->ends;
         a->holders = (a->ends > post->t ? a->holders : 0) | post->nodes;
         a->ends = r->expires;
     }
@@ -57,6 +69,10 @@ static void resolve(struct alert *a, const struct event *post)
 {
     struct report *r = report_of(a, post);
 
+    VEC_EACH (&a->reports, struct report, other) {
+        if (!r->is_resolved && other->replica != r->replica && other->awaited_until == 0)
+            other->awaited_until = other->expires - EXPIRES_S + AWAITED_S;
+    }
     if (!r->is_resolved)
         a->ends = (int)min_i64(a->ends, post->t);
     r->is_withdrawn = true;
@@ -75,7 +91,10 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
         if ((r->edges & ~s->up) && t < max_i64(r->expires, r->grace_ends)) {
             r->interrupted |= r->edges & ~s->up;
             r->grace_ends = t + GRACE_PERIOD_S;
+            r->awaited_until = r->awaited_until >= t ? t + AWAITED_S : r->awaited_until;
         }
+        if (!r->is_withdrawn && t == r->awaited_until && t < a->ends && a->gap > NOTICE_DUE_S)
+            ret->renewed |= (uint8_t)ONE(index);
     }
     if (t < a->ends) {
         ret->firing |= (uint8_t)ONE(index);
@@ -91,6 +110,8 @@ static void describe(struct alert *a, const struct second *s, int t, int index,
             ret->stale |= (uint8_t)ONE(index);
         if (!r->is_withdrawn && t < r->grace_ends && (r->interrupted & s->up))
             ret->stale |= (uint8_t)ONE(index);
+        if (r->awaited_until != 0 && t >= r->awaited_until)
+            continue;
         if (!r->is_withdrawn && r->expires > 0 && r->expires >= a->ends &&
             t < a->ends + REOPEN_WINDOW_S)
             ret->in_doubt |= (uint8_t)ONE(index);

@@ -9,7 +9,8 @@ struct reported {
     uint8_t stale;    /* The alert has resolved, but an edge that missed the resolve reports it. */
     uint8_t in_doubt; /* The alert has expired, or only one of its replicas has resolved it. */
     uint8_t started;  /* The first post with a new startsAt is accepted in this second. */
-    /* For each alert, the nodes that have accepted it and have not lost it. */
+    uint8_t renewed;  /* The doubt about its last gap ends in this second, so its firing is new. */
+                      /* For each alert, the nodes that have accepted it and have not lost it. */
     uint8_t reporters[ALERTS]; /* The edges of a stale alert whose resolve no edge has accepted. */
     uint8_t holders[ALERTS];
 };

@@ -601,6 +601,7 @@ void expect_second(struct watch *w)
     enum answer before = w->paging;
 
     follow_people(w);
+    follow_doubt(w);
     follow_bystanders(w);
     if (w->team == NO_TEAM) /* A new incident has opened. */
         follow_people(w);

@@ -168,6 +168,7 @@ void set_acknowledgement_aside(struct watch *w);
 void restart(struct watch *w, enum rule rule, const char *check);
 void continue_on_standby(struct watch *w);
 void follow_bystanders(struct watch *w);
+void follow_doubt(struct watch *w);
 
 /* time.c */
 void expect_second(struct watch *w);
