@@ -77,6 +77,8 @@ struct alert_sharing {
     int64_t replaced_mono_ms; /* When a peer last started with an empty database. */
     bool restored;            /* The copies from the database are tracked. */
     bool had_uplink;
+    bool had_peers;   /* The edge has had a peer since it started. */
+    bool is_isolated; /* It has lost all global nodes and all peers. */
     uint64_t sent, applied;
 };
 
@@ -150,7 +152,8 @@ void alert_sharing_on_post(struct edge *e, struct alert *a, enum alert_change ch
 
     a->posted = true;
     a->posted_resolved = !alert_is_reported_firing(a);
-    a->from_peer = a->missed_posts = a->lost_uplink = false;
+    a->from_peer = a->missed_posts = false;
+    a->lost_uplink = s->is_isolated; /* A post that gets through says nothing about the next one. */
     if (may_be_copy && edge_is_federated(e))
         forward_no_longer_copy(e, a, now, out);
     if (shared != NULL && change == ALERT_REFIRED && shared->change <= s->confirmed_by_all)
@@ -277,14 +280,17 @@ static void mark_lost_uplink(const struct spool_row *row, void *e)
         a->lost_uplink = true;
 }
 
-/* If the whole host is isolated, the senders' posts reach only the peers. */
+/* If the whole host is isolated, the senders' posts may reach only the peers. */
 static void watch_uplink(struct edge *e, struct alert_sharing *s)
 {
     bool has_uplink = uplink_is_reachable(edge_uplink(e));
+    bool is_isolated = !has_uplink && s->had_peers && s->peers.n == 0;
 
-    if (s->had_uplink && !has_uplink)
+    if ((s->had_uplink && !has_uplink) || (is_isolated && !s->is_isolated))
         spool_each_firing(uplink_spool(edge_uplink(e)), mark_lost_uplink, e);
     s->had_uplink = has_uplink;
+    s->had_peers |= s->peers.n > 0;
+    s->is_isolated = is_isolated;
 }
 
 int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)

@@ -79,6 +79,24 @@ static void close_expired(struct edge *e, struct sender_entry *entry, int64_t af
         sender_alerts_publish(e, entry, now, out);
 }
 
+/* M1: a trigger after a resolve that this edge missed was mistaken for a repeat. */
+static void restart_after(struct edge *e, struct sender_entry *entry, int64_t ended_mono_ms,
+                          struct now now, struct out *out)
+{
+    bool restarted = false;
+
+    VEC_EACH (&entry->record, struct record_trigger, t) {
+        int64_t began_mono_ms = t->mono_ms - (t->wall_ms - t->starts_wall_ms);
+
+        if (t->content != NULL && began_mono_ms < ended_mono_ms && ended_mono_ms < t->mono_ms) {
+            t->starts_wall_ms = t->wall_ms;
+            restarted = true;
+        }
+    }
+    if (restarted)
+        sender_alerts_publish(e, entry, now, out);
+}
+
 int64_t sender_alerts_exchange_resolve(struct edge *e, struct labels labels, int64_t ended_mono_ms,
                                        struct now now, struct out *out)
 {
@@ -91,8 +109,10 @@ int64_t sender_alerts_exchange_resolve(struct edge *e, struct labels labels, int
                   sender_alert_id(sender, labels_get(labels, STR("dedup_key")), out_arena(out)));
 
     /* In doubt, a trigger counts as later than the resolve. */
-    if (entry != NULL && ended_mono_ms != 0)
+    if (entry != NULL && ended_mono_ms != 0) {
         close_expired(e, entry, now.mono_ms - ended_mono_ms + RESOLVE_AHEAD_MAX_MS, now, out);
+        restart_after(e, entry, ended_mono_ms, now, out);
+    }
     if (entry == NULL || record_current(&entry->record) != NULL ||
         entry->record.resolved_mono_ms == RECORD_NO_RESOLVE)
         return 0;

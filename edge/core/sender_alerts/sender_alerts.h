@@ -27,6 +27,6 @@ void sender_alerts_write_rows(struct edge *e, struct now now, struct out *out);
 void sender_alerts_rewrite_rows(struct edge *e);
 /* Returns when this edge accepted a resolve for the sender and the key in the labels. Returns 0 if
  * it has not, or if the alert is open again. A nonzero `ended_mono_ms` is the time of a resolve at
- * another edge, which ends the alert unless it was triggered since. */
+ * another edge, which ends the alert. A trigger since then begins a new episode. */
 int64_t sender_alerts_exchange_resolve(struct edge *e, struct labels labels, int64_t ended_mono_ms,
                                        struct now now, struct out *out);
