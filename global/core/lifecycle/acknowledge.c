@@ -40,6 +40,35 @@ static bool covers_new_alerts(const struct global *g, const struct incident *i, 
     return false;
 }
 
+static bool has_ended_at_all_edges(const struct global *g, const struct incident *i,
+                                   const struct member *m)
+{
+    for (const struct member *p = NULL; (p = member_next_report(m, p)) != NULL;) {
+        if (p->incident == i && (p->s.firing || member_is_in_gap(g, i, p)))
+            return false;
+    }
+    return true;
+}
+
+/* M3: a snooze covers the later firings of the alerts that it lists, so it must not list an alert
+ * only because an earlier page named it. */
+static void unlist_ended_alerts(const struct global *g, const struct incident *i, struct ack *a)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        uint64_t alert = member_firing(m).alert;
+
+        if (!has_ended_at_all_edges(g, i, m))
+            continue;
+        firing_set_unlist(&a->firings, alert);
+        for (size_t n = a->alerts.n; n-- > 0;) {
+            if (a->alerts.v[n] == alert)
+                VEC_REMOVE(&a->alerts, n);
+        }
+    }
+}
+
 /* Records the firings that a new ack covers (rule M3). */
 static void set_coverage(const struct global *g, const struct incident *i, struct ack *a,
                          struct answer_scope scope, bool late)
@@ -64,6 +93,8 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
                           !covers_new_alerts(g, i, a));
     older_export_ack(g, i, a);
+    if (a->snooze_ms > 0 && scope.message == NULL)
+        unlist_ended_alerts(g, i, a);
 }
 
 /* Records a new ack and applies its effects. `cause` is the origin of the ack, as recorded in the

@@ -266,6 +266,19 @@ static void a_snooze_pages_for_its_firings_after_another_run_has_finished(void *
     }
 }
 
+static void a_snooze_leaves_out_an_alert_whose_firing_has_ended(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, ONE_NODE(""));
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 999, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 999, .episode = 2, .state = "resolved");
+    run(&w, 6 * MS_PER_MIN);
+    (void)snooze(&w, FOR("1h"));
+    page_for_second_alert(&w, 4);
+    world_clear(&w);
+}
+
 /* ---- gaps, other nodes and standby ---- */
 
 static void a_snooze_outlasts_a_flap(void **state)
@@ -451,6 +464,7 @@ int main(void)
         cmocka_unit_test(the_snooze_of_a_resolved_alert_can_only_extend_another),
         cmocka_unit_test(a_snooze_that_ends_in_a_gap_pages_when_its_alert_returns),
         cmocka_unit_test(a_snooze_pages_for_its_firings_after_another_run_has_finished),
+        cmocka_unit_test(a_snooze_leaves_out_an_alert_whose_firing_has_ended),
         cmocka_unit_test(a_snooze_outlasts_a_flap),
         cmocka_unit_test(matchers_select_acknowledged_incidents_too),
         cmocka_unit_test(an_older_edge_prevents_a_snooze),
