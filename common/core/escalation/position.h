@@ -15,11 +15,12 @@ struct position {
     unsigned lap, phase, round;
     int step;             /* -1 if no step has been taken yet. */
     unsigned first_round; /* The first round of this phase in this lap. It does not affect order. */
-    bool to_acker;     /* This round pages the user who acknowledged, before the policy starts. */
-    bool to_assignee;  /* With `to_acker`, the round pages the assignee instead. */
-    bool skips_wait;   /* With `to_acker`, the policy then begins after its `wait` step. */
-    bool is_retry;     /* This round has only the steps that reached no one, and is the last. */
-    bool is_escalated; /* A request to escalate has led here instead of to the next step. */
+    bool to_acker;       /* This round pages the user who acknowledged, before the policy starts. */
+    bool to_assignee;    /* With `to_acker`, the round pages the assignee instead. */
+    bool skips_wait;     /* With `to_acker`, the policy then begins after its `wait` step. */
+    bool is_retry;       /* This round has only the steps that reached no one, and is the last. */
+    bool is_escalated;   /* A request to escalate has led here instead of to the next step. */
+    bool follows_answer; /* This step begins a run for firings that an answer does not cover. */
     /* The number of the policy's first step with recipients when this step was taken, which is 1
      * or 2. If it is 0, `step` refers to the current policy. */
     unsigned first_paging_step;

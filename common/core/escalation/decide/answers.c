@@ -108,6 +108,8 @@ bool restart_is_pending(const struct shared_incident *facts)
 
     if (facts->restart.lap != at->lap)
         return facts->restart.lap > at->lap;
+    if (at->follows_answer && facts->restart.skip[0] != '\0')
+        return !answers_exist(facts);
     return at->lap > 0 && at->to_acker && !at->to_assignee && !answers_exist(facts);
 }
 

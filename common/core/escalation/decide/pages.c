@@ -153,7 +153,8 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))
         step.empty_steps = f->empty_steps + 1;
-    if (step.at.lap == f->at.lap && !cause_interrupts(next->cause))
+    if (step.at.lap == f->at.lap && next->cause != CAUSE_ANSWER_ENDED &&
+        !cause_interrupts(next->cause))
         step.carried = carried_pages(in, &all, &ret);
     finish_step(in, next->cause, &ret);
     add_fact(&ret, FACT_STEP)->step = step;

@@ -39,7 +39,8 @@ struct next_step rule_new_run(const struct run_state *in, enum step_cause cause)
     struct next_step next = {.exists = true, .cause = cause, .at.lap = in->facts->at.lap + 1};
 
     rule_begin_phase(in->facts, &next.at, 0);
-    if (cause == CAUSE_UNCOVERED_FIRING && in->holder.acker_is_on_call)
+    next.at.follows_answer = cause == CAUSE_UNCOVERED_FIRING;
+    if (next.at.follows_answer && in->holder.acker_is_on_call)
         next.at.to_acker = true;
     else
         put_assignee_first(&next.at, in->holder.has_assignee);
@@ -83,7 +84,7 @@ static struct position current_position(const struct run_state *in)
 
     at.step = position_step(&at, in->policy.waits);
     at.first_paging_step = 0;
-    at.is_escalated = false;
+    at.is_escalated = at.follows_answer = false;
     return at;
 }
 

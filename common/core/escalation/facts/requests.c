@@ -119,6 +119,15 @@ bool action_is_open(const struct incident_facts *f, const struct incident_action
     return true;
 }
 
+/* Returns whether another node began a run for new firings just as this request ended the answers.
+ */
+static bool is_overtaken_escalation(const struct incident_facts *f, const struct incident_action *d)
+{
+    if (!f->at.follows_answer || d->at.lap + 1 != f->at.lap)
+        return false;
+    return action_is(d, ACTION_ESCALATED) && action_is_open(f, d);
+}
+
 const struct incident_action *actions_step_override(const struct incident_facts *f)
 {
     const struct incident_action *latest = NULL;
@@ -128,6 +137,8 @@ const struct incident_action *actions_step_override(const struct incident_facts 
             d->at.step == f->at.step &&
             (action_is(d, ACTION_ESCALATED) ||
              (action_is(d, ACTION_REASSIGNED) && action_target(d) != NAMES_TEAM)))
+            latest = d;
+        if (is_overtaken_escalation(f, d))
             latest = d;
     }
     return latest;

@@ -285,6 +285,7 @@ unsigned shared_incident_merge_step(struct shared_incident *s, const struct shar
                           COMPARE(other->at.skips_wait, s->at.skips_wait),
                           COMPARE(other->at.is_retry, s->at.is_retry),
                           COMPARE(other->at.is_escalated, s->at.is_escalated),
+                          COMPARE(other->at.follows_answer, s->at.follows_answer),
                           COMPARE(other->at.first_paging_step, s->at.first_paging_step),
                           COMPARE(other->empty_steps, s->empty_steps),
                           COMPARE(other->last_silent_round, s->last_silent_round),

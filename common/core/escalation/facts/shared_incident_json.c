@@ -45,6 +45,7 @@ static const struct json_field position[] = {
     FIELD("skips_wait", at.skips_wait, .optional = true),
     FIELD("retry_round", at.is_retry, .optional = true),
     FIELD("escalated_step", at.is_escalated, .optional = true),
+    FIELD("follows_answer", at.follows_answer, .optional = true),
     FIELD("first_step", at.first_paging_step, .optional = true),
 };
 
