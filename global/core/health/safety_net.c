@@ -201,7 +201,7 @@ static int64_t allowed_ms(const struct global *g, const struct incident *i)
     if (!has_accepted_page(i) && i->acks.n == 0)
         return ms;
     /* M2: the firing waits for the next page of the current run, or for a new run. */
-    return ms + t->last_rule_ms + spacing_ms(i->new_alerts.rounds) +
+    return ms + t->last_rule_ms + spacing_ms(i->new_alerts.rounds - i->new_alerts.earlier_rounds) +
            max_i64(longest_delay_ms(p),
                    i->at.phase > 0 ? longest_delay_ms(node_config(g)->root->policy) : 0);
 }
