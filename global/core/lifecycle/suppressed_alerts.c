@@ -44,12 +44,17 @@ static bool may_resolve(const struct incident *i)
 
 static void resolve(struct global *g, struct incident *i, struct out *out)
 {
+    int64_t idle_ms = incident_idle_since_mono(i);
     struct member *m;
 
     lifecycle_resolve(g, i, "resolved", "all unsuppressed alerts are resolved", STR_EMPTY, out);
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         bool is_stored = member_is_bystander(m) && m->suppression.spans_gap;
 
+        /* The alert has kept the incident open so far, so that time has no gap. */
+        if (!member_is_bystander(m))
+            gaps_add_episode(
+                i, (struct time_span){min_i64(m->firing.episode.from_mono_ms, idle_ms), idle_ms});
         set_aside(g, m);
         if (!is_stored)
             member_put(g, m, out);
@@ -102,8 +107,8 @@ bool suppressed_stays_aside(const struct global *g, const struct incident *i,
 {
     if (!standing_is_suppressed(m) || !has_concerned_anyone(i) || has_older_peer(g))
         return false;
-    /* R7: an unanswered request outlasts a gap of its alert. */
-    return m->incident != i || member_is_bystander(m) || !incident_has_open_request(i);
+    /* M1: a firing that the incident is about outlasts a short gap, with its answer or request. */
+    return m->incident != i || member_is_bystander(m) || !incident_is_in_gap(g, i);
 }
 
 bool suppressed_were_alone(const struct incident *i)
