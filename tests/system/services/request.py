@@ -23,7 +23,8 @@ class Service:
         form = dict(urllib.parse.parse_qsl(body.decode("ascii"), keep_blank_values=True, strict_parsing=True))
         assert set(form) == {"key", "to", "text"} and form["key"] == KEY and re.fullmatch(r"\d+", form["to"]), form
         text = form["text"]
-        status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if text.startswith("Resolved: ") else "firing"
+        is_resolved = text.startswith(("Resolved: ", "No longer reported: "))
+        status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if is_resolved else "firing"
         self.seen.append({"status": status, "text": text})
         return 200, {}, "OK 1"
 

@@ -82,7 +82,8 @@ class Service:
             if len(text) > 1600:
                 return refuse(21617, "The concatenated message body exceeds the 1600 character limit")
             assert text.strip(), form
-        status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if text.startswith("Resolved: ") else "firing"
+        is_resolved = text.startswith(("Resolved: ", "No longer reported: "))
+        status = "acknowledged" if text.startswith("Acknowledged") else "resolved" if is_resolved else "firing"
         if re.match(r"\d+ incident updates", text):
             status = "updated"
         self.seen.append({"status": status, "text": text, "to": form["To"], "sid": sid, "action": action, "report": report,
