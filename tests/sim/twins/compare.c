@@ -94,21 +94,20 @@ int pair_missed_deadline(const struct pair *p)
     return time_of_page(p, runs_get(&p->twin)) > deadline ? deadline : 0;
 }
 
-/* Returns whether moving the event in that direction gives the plain run the twin's messages at the
- * time of their difference. A shorter move helps if the longer one crosses a second timer. */
+/* Returns whether moving the event in that direction first changes the messages at `at`. A shorter
+ * move helps if the longer one also crosses an earlier timer. */
 static bool moving_explains(const struct pair *p, size_t event, int direction, int at)
 {
     struct record moved = timeline_copy(&p->plain);
-    bool matters = true, explains = false;
+    int by = TIE_S, differs_at;
 
     moved.end = (int)min_i64(moved.end, at + TOLERANCE_S + UNCOMPARED_END_S);
-    for (int by = TIE_S; by > 0 && matters && !explains; by--) {
-        moved.events.v[event].t = p->plain.events.v[event].t + direction * by;
-        matters = first_difference(runs_get(&moved), runs_get(&p->plain), 0) != 0;
-        explains = matters && first_difference(runs_get(&moved), runs_get(&p->twin), p->shift) == 0;
-    }
+    do {
+        moved.events.v[event].t = p->plain.events.v[event].t + direction * by--;
+        differs_at = first_difference(runs_get(&moved), runs_get(&p->plain), 0);
+    } while (by > 0 && differs_at != 0 && differs_at < at - TOLERANCE_S);
     timeline_release(&moved);
-    return explains;
+    return differs_at != 0 && differs_at >= at - TOLERANCE_S;
 }
 
 bool pair_has_tie(const struct pair *p, int at)
