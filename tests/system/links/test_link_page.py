@@ -190,7 +190,9 @@ def test_the_link_in_a_standby_page_works_at_the_edge(world):
     assert b"Snoozed by ann" in fetch(link + "&do=snooze&for=1h", post=True)[2]
     world.fire("Offline", instance="db2", summary="db2 is offline")
     wait_for("the new alert", 60, lambda: b"<ul id=alerts><li><mark>New</mark> db2 is offline" in fetch(link)[2])
-    assert b"use the link in a page that names them" in fetch(link)[2]
+    viewed = re.findall(r"viewed=[^']+", fetch(link)[2].decode())[0]  # M3: the answer covers what the view listed.
+    status, _, body = fetch(f"{link}&{viewed}", post=True)
+    assert status == 200 and b"db2 is offline" in body and b"<mark>New" not in body
 
     old = world.link("/page", "?i=")
     wait_for("the warning", 60, lambda: b"Site fra1 is unreachable" in fetch(old)[2])
