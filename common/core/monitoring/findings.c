@@ -3,10 +3,9 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/monitoring/expiry_bands.h"
 #include "common/core/notify/outbox.h"
 
-#define EXPIRY_WARNING_MS (30 * MS_PER_DAY)
-#define EXPIRY_CRITICAL_MS (7 * MS_PER_DAY)
 #define EXPORT_LAG_WARNING_MS (5 * MS_PER_MIN)
 
 static const char *const check_names[CHECKS] = {
@@ -159,10 +158,11 @@ void findings_add_health(struct findings *f, const char *node, const struct engi
     const struct {
         const char *what, *action;
         int64_t ends_ms;
+        bool is_ca;
     } files[] = {
         {"certificate", "Renew it with a rollout or with \"tocsinctl pki renew\".",
          h->cert_ends_wall_ms},
-        {"CA certificate", "Rotate the CA, as the TLS guide describes.", h->ca_ends_wall_ms},
+        {"CA certificate", "Rotate the CA, as the TLS guide describes.", h->ca_ends_wall_ms, true},
         {"revocation list", "Renew it with a rollout or with \"tocsinctl pki renew\".",
          h->crl_ends_wall_ms},
         {"web certificate", "Replace the cert_file of the node's web configuration.",
@@ -171,13 +171,14 @@ void findings_add_health(struct findings *f, const char *node, const struct engi
 
     for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
         int64_t left_ms = files[i].ends_ms - wall_ms;
+        const struct expiry_band *band = expiry_band_of(left_ms, files[i].is_ca);
 
         if (files[i].ends_ms == 0) /* The daemon has not reported it. */
             continue;
         first_ms = min_i64(first_ms, files[i].ends_ms);
-        if (left_ms <= EXPIRY_WARNING_MS)
+        if (band != NULL)
             findings_add(f, CHECK_CERTIFICATES,
-                         left_ms <= EXPIRY_CRITICAL_MS ? CHECK_CRITICAL : CHECK_WARNING,
+                         str_eq_c(band->severity, "critical") ? CHECK_CRITICAL : CHECK_WARNING,
                          files[i].action, "The %s of %s %s%s.", files[i].what, node,
                          left_ms > 0 ? "expires in " : "has expired",
                          left_ms > 0 ? findings_duration(f->arena, left_ms) : "");

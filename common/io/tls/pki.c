@@ -300,9 +300,9 @@ static int check_validity(const struct pki_ca *ca, const struct pki_validity *te
     if (until <= from)
         return err_set(err, -EINVAL, "the certificate's expiry time must be after its start time");
     if (X509_cmp_time(X509_get0_notAfter(ca->cert), &until) < 0)
-        return err_set(
-            err, -EINVAL,
-            "the certificate would expire after its CA does; use a smaller value for --days");
+        return err_set(err, -EINVAL,
+                       "the certificate would expire after its CA does; use a smaller value for "
+                       "--days, and replace the CA before it expires");
     return 0;
 }
 

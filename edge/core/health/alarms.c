@@ -1,6 +1,7 @@
 #include "edge/core/health/alarms.h"
 
 #include "common/base/text/time_text.h"
+#include "common/core/monitoring/expiry_bands.h"
 #include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/recorder_events.h"
@@ -17,21 +18,10 @@
 #define ALARM_RENEW_MS MS_PER_MIN
 #define ALARM_LABELS_MAX 6
 
-/* Thresholds for certificate expiry, from the longest to the shortest. Only the shortest one that
- * has been reached raises an alarm. */
-static const struct band {
-    struct str within, severity;
-    int64_t ms;
-} bands[] = {
-    {STR_INIT("30d"), STR_INIT("warning"), 30 * MS_PER_DAY},
-    {STR_INIT("7d"), STR_INIT("critical"), 7 * MS_PER_DAY},
-    {STR_INIT("1d"), STR_INIT("critical"), MS_PER_DAY},
-};
-
 /* Builds the labels of an alarm. `band` is NULL except for certificate alarms. `what` is the
  * subject of a certificate, clock or receiver alarm, and is empty otherwise. */
 static struct labels alarm_labels(const struct edge *e, unsigned which, struct str what,
-                                  const struct band *band, struct arena *arena)
+                                  const struct expiry_band *band, struct arena *arena)
 {
     const struct federation_config *f = edge_config(e)->federation;
     struct label *v = ARENA_ARRAY(arena, struct label, ALARM_LABELS_MAX);
@@ -306,13 +296,14 @@ static struct str certificate_summary(const struct edge *e, struct str what, int
     return arena_fmt(
         a,
         "The uplink %s " STR_FMT " on edge " STR_FMT "/" STR_FMT " expires on " STR_FMT
-        " at " STR_FMT " UTC. Renew it, or the edge will be unable to reach the global nodes %s.",
+        " at " STR_FMT " UTC. Renew it, or the edge will be unable to reach the global nodes %s.%s",
         str_eq_c(what, "certificate") ? "certificate"
         : str_eq_c(what, "ca")        ? "CA certificate"
                                       : "revocation list (CRL)",
         STR_ARG(file), STR_ARG(f != NULL ? f->site : STR_EMPTY), STR_ARG(edge_options(e)->node),
         STR_ARG(str_sub(at, 0, 10)), STR_ARG(str_sub(at, 11, 16)),
-        str_eq_c(what, "crl") ? "one week after it expires" : "once it expires");
+        str_eq_c(what, "crl") ? "one week after it expires" : "once it expires",
+        str_eq_c(what, "ca") ? " " EXPIRY_CA_ADVICE : "");
 }
 
 static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_ms, struct now now,
@@ -320,17 +311,14 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
 {
     struct arena *a = out_arena(out);
     struct str summary = STR("The certificate or revocation list has been renewed.");
-    size_t reached = 0; /* number of thresholds reached; the alarm uses bands[reached - 1] */
+    const struct expiry_band *band =
+        expiry_band_of(ends_wall_ms - now.wall_ms, str_eq_c(what, "ca"));
 
-    if (ends_wall_ms != TIME_NEVER) {
-        while (reached < ARRAY_SIZE(bands) && ends_wall_ms - now.wall_ms <= bands[reached].ms)
-            reached++;
-        if (reached > 0)
-            summary = certificate_summary(e, what, ends_wall_ms, a);
-    }
-    for (size_t i = 0; i < ARRAY_SIZE(bands); i++) {
-        bool wanted = i + 1 == reached;
-        struct labels labels = alarm_labels(e, ALARM_CERTIFICATE, what, &bands[i], a);
+    if (band != NULL)
+        summary = certificate_summary(e, what, ends_wall_ms, a);
+    for (size_t i = 0; i < EXPIRY_BANDS_N; i++) {
+        bool wanted = band == &expiry_bands[i];
+        struct labels labels = alarm_labels(e, ALARM_CERTIFICATE, what, &expiry_bands[i], a);
 
         if (wanted != edge_alarm_is_firing(e, labels))
             set_alarm(e, labels, summary, wanted, now, out);

@@ -1,6 +1,7 @@
 #include "global/core/health/system_incidents.h"
 
 #include "common/base/text/time_text.h"
+#include "common/core/monitoring/expiry_bands.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -289,30 +290,6 @@ void incident_on_table_full(struct global *g, const char *what, bool full, struc
 
 /* ---- certificates ---- */
 
-/* The warning periods before a certificate expires, longest first. Each period has its own
- * incident, which resolves when the next period begins. A person who acknowledged the first
- * incident weeks ago is therefore paged again in time. */
-static const struct band {
-    struct str within, severity;
-    /* Suffix of the incident's key. It is empty for the first period, to match older versions that
-     * had only one incident. */
-    const char *key;
-    int64_t ms;
-} bands[] = {
-    {STR_INIT("30d"), STR_INIT("warning"), "", 30 * MS_PER_DAY},
-    {STR_INIT("7d"), STR_INIT("critical"), "/7d", 7 * MS_PER_DAY},
-    {STR_INIT("1d"), STR_INIT("critical"), "/1d", MS_PER_DAY},
-};
-
-static const struct band *band_of(int64_t left_ms)
-{
-    for (size_t n = ARRAY_SIZE(bands); n > 0; n--) {
-        if (left_ms <= bands[n - 1].ms)
-            return &bands[n - 1];
-    }
-    return NULL;
-}
-
 /* Returns the summary for an expiring certificate, CA or CRL. It names the command-line flag
  * instead of the file, because the core does not know the path. */
 static struct str certificate_summary(const struct global *g, const char *what, int64_t left_ms,
@@ -325,13 +302,16 @@ static struct str certificate_summary(const struct global *g, const char *what, 
 
     return arena_fmt(a,
                      "The %s of global node %s (--federation.%s-file) %s on " STR_FMT " at " STR_FMT
-                     " UTC. Renew it, because edges cannot connect once it has %s.",
+                     " UTC. Renew it, because edges cannot connect once it has %s.%s",
                      name, node_name(g), is_cert ? "cert" : what,
                      left_ms <= 0 ? "expired" : "expires", STR_ARG(str_sub(at, 0, 10)),
-                     STR_ARG(str_sub(at, 11, 16)), is_crl ? "been expired for a week" : "expired");
+                     STR_ARG(str_sub(at, 11, 16)), is_crl ? "been expired for a week" : "expired",
+                     is_cert || is_crl ? "" : " " EXPIRY_CA_ADVICE);
 }
 
-static void update_band_incident(struct global *g, const char *what, const struct band *band,
+/* Each warning period has its own incident, which resolves when the next period begins. A person
+ * who acknowledged the first incident weeks ago is therefore paged again in time. */
+static void update_band_incident(struct global *g, const char *what, const struct expiry_band *band,
                                  int64_t left_ms, struct out *out)
 {
     struct arena *a = out_arena(out);
@@ -340,13 +320,16 @@ static void update_band_incident(struct global *g, const char *what, const struc
                         {STR_INIT("severity"), band->severity},
                         {STR_INIT("what"), str_from(what)},
                         {STR_INIT("within"), band->within}};
-    const struct band *now = band_of(left_ms);
+    const struct expiry_band *now = expiry_band_of(left_ms, strcmp(what, "ca") == 0);
+    /* The key for 30 days has no suffix, to match older versions that had only one incident. */
+    const char *suffix =
+        str_eq_c(band->within, "30d") ? "" : arena_fmt(a, "/" STR_FMT, STR_ARG(band->within)).p;
     struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)},
                                  .summary = certificate_summary(g, what, left_ms, a),
                                  .resolved = now != band};
 
     (void)incident_update_system(
-        g, arena_fmt(a, "TocsinCertificateExpiring\xff%s\xff%s%s", node_name(g), what, band->key),
+        g, arena_fmt(a, "TocsinCertificateExpiring\xff%s\xff%s%s", node_name(g), what, suffix),
         &alert, STR("certificate-expiring"),
         arena_fmt(a, "TocsinCertificateExpiring %s %s " STR_FMT, node_name(g), what,
                   STR_ARG(band->within)),
@@ -360,8 +343,8 @@ static void check_certificate(struct global *g, const char *what, int64_t ends_w
 {
     int64_t left_ms = ends_wall_ms == TIME_NEVER ? TIME_NEVER : ends_wall_ms - node_now(g).wall_ms;
 
-    for (size_t n = 0; n < ARRAY_SIZE(bands); n++)
-        update_band_incident(g, what, &bands[n], left_ms, out);
+    for (size_t n = 0; n < EXPIRY_BANDS_N; n++)
+        update_band_incident(g, what, &expiry_bands[n], left_ms, out);
 }
 
 static void check_web_config(struct global *g, struct out *out)

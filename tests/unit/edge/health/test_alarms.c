@@ -43,9 +43,12 @@ static void certificate_alarm_fires_30_7_and_1_days_before_expiry(void **state)
     static const struct {
         int64_t left_ms;
         const char *severity, *within; /* NULL if no alarm is expected. */
+        bool ca_only;
     } cases[] = {
         {TIME_NEVER, NULL, NULL},
-        {30 * MS_PER_DAY + 1, NULL, NULL},
+        {120 * MS_PER_DAY + 1, NULL, NULL},
+        {120 * MS_PER_DAY, "warning", "120d", true},
+        {30 * MS_PER_DAY + 1, "warning", "120d", true},
         {30 * MS_PER_DAY, "warning", "30d"},
         {7 * MS_PER_DAY + 1, "warning", "30d"},
         {7 * MS_PER_DAY, "critical", "7d"},
@@ -71,7 +74,7 @@ static void certificate_alarm_fires_30_7_and_1_days_before_expiry(void **state)
                 *ends[which] = w.d.now.wall_ms + cases[i].left_ms;
             report_health(&w, h);
             want[0] = '\0';
-            if (cases[i].severity != NULL)
+            if (cases[i].severity != NULL && (!cases[i].ca_only || strcmp(what[which], "ca") == 0))
                 (void)snprintf(want, sizeof(want),
                                "\"labels\":{\"alertname\":\"TocsinCertificateExpiring\",\"node\":"
                                "\"e1\",\"severity\":\"%s\",\"site\":\"fra1\",\"what\":\"%s\","
