@@ -14,6 +14,7 @@ struct stored_silence {
     struct silence s; /* Its arrays and strings are packed into this allocation, after `entries`. */
     /* Heap node keyed by the wall time at which the silence next starts, ends or is deleted. */
     struct heap_node wake;
+    struct heap_node tombstone; /* In silence_set.tombstones while the silence is hidden. */
     bool indexed;
     enum silence_state last_state; /* State as of the last tick or modification. */
     /* One index entry per matcher set. Their `order` is the silence's creation order in this
@@ -24,7 +25,8 @@ struct stored_silence {
 struct silence_set {
     struct silence_options options;
     struct id_map by_id;
-    struct heap wakes; /* Contains every silence in the set. */
+    struct heap wakes;      /* Contains every silence in the set. */
+    struct heap tombstones; /* Keyed by end time. */
     struct match_index *index;
     struct match_hits hits; /* Scratch space for index lookups. */
     struct arena *scratch;
@@ -33,7 +35,7 @@ struct silence_set {
     uint64_t next_order;
     int64_t tick_wall_ms; /* Time of the last silence_set_tick. */
     uint64_t changes;
-    struct silence_stats stats; /* Only the merge counters are maintained here. */
+    struct silence_stats stats; /* Only the counters are maintained here. */
 };
 
 enum silence_state silence_state(const struct silence *s, struct now now)
@@ -49,6 +51,17 @@ const char *silence_state_text(enum silence_state state)
         [SILENCE_PENDING] = "pending", [SILENCE_ACTIVE] = "active", [SILENCE_EXPIRED] = "expired"};
 
     return texts[state];
+}
+
+bool silence_needs_tombstone(const struct silence *s)
+{
+    return s->latest_end_wall_ms > max_i64(s->ends_wall_ms, s->expires_wall_ms);
+}
+
+static bool is_tombstone(const struct silence *s, struct now now)
+{
+    return max_i64(s->ends_wall_ms, s->expires_wall_ms) <= now.wall_ms &&
+           now.wall_ms < s->latest_end_wall_ms;
 }
 
 /* ---- storage ---- */
@@ -68,6 +81,7 @@ struct silence_set *silence_set_new(struct silence_options options)
 
     silence_set_options(set, options);
     heap_init(&set->wakes);
+    heap_init(&set->tombstones);
     set->index = match_index_new();
     set->scratch = arena_new(0);
     return set;
@@ -129,6 +143,7 @@ static void remove_silence(struct silence_set *set, struct stored_silence *k)
     set->changes++;
     remove_from_index(set, k);
     heap_remove(&set->wakes, &k->wake);
+    heap_remove(&set->tombstones, &k->tombstone);
     id_map_drop(&set->by_id, id_hash(k->s.id), (uintptr_t)k);
     stored_free(k);
 }
@@ -142,6 +157,7 @@ void silence_set_free(struct silence_set *set)
     id_map_clear(&set->by_id);
     match_index_free(set->index);
     heap_clear(&set->wakes);
+    heap_clear(&set->tombstones);
     VEC_CLEAR(&set->hits);
     arena_free(set->scratch);
     free(set);
@@ -158,6 +174,18 @@ static struct stored_silence *find(const struct silence_set *set, struct str id)
             return k;
     }
     return NULL;
+}
+
+static struct stored_silence *find_visible(const struct silence_set *set, struct str id)
+{
+    struct stored_silence *k = find(set, id);
+
+    return k != NULL && !heap_has(&k->tombstone) ? k : NULL;
+}
+
+static size_t visible_count(const struct silence_set *set)
+{
+    return set->by_id.n - set->tombstones.n;
 }
 
 static int64_t add_saturating(int64_t wall_ms, int64_t by_ms)
@@ -180,6 +208,12 @@ static void update_state(struct silence_set *set, struct stored_silence *k, stru
     } else {
         add_to_index(set, k);
         next = k->last_state == SILENCE_PENDING ? k->s.starts_wall_ms : k->s.ends_wall_ms;
+    }
+    if (is_tombstone(&k->s, now)) {
+        heap_set(&set->tombstones, &k->tombstone, k->s.ends_wall_ms);
+        next = k->s.latest_end_wall_ms;
+    } else {
+        heap_remove(&set->tombstones, &k->tombstone);
     }
     heap_set(&set->wakes, &k->wake, next);
     if (was_active != (k->last_state == SILENCE_ACTIVE))
@@ -215,6 +249,13 @@ static int validate_and_copy(struct silence_set *set, const struct silence *in, 
 {
     arena_reset(set->scratch);
     return silence_copy_checked(in, classic_names, set->scratch, ret, err);
+}
+
+/* Returns the latest end of `s` and of its other version `old`, which may be NULL. */
+static int64_t latest_end_of(const struct silence *s, const struct stored_silence *old)
+{
+    return max_i64(max_i64(s->ends_wall_ms, s->latest_end_wall_ms),
+                   old != NULL ? old->s.latest_end_wall_ms : 0);
 }
 
 /* ---- local changes ---- */
@@ -262,7 +303,7 @@ static void expire_now(struct silence_set *set, struct stored_silence *k, struct
 static int check_limits(const struct silence_set *set, const struct silence *s, bool creates,
                         struct err *err)
 {
-    size_t count = set->by_id.n, bytes = silence_wire_bytes(s);
+    size_t count = visible_count(set), bytes = silence_wire_bytes(s);
 
     if (creates && count + 1 > set->options.silences_max)
         return err_set(err, -ENOSPC, "exceeded maximum number of silences: %zu (limit: %zu)", count,
@@ -303,7 +344,7 @@ int silence_set_put(struct silence_set *set, const struct silence *in, struct no
     rc = validate_and_copy(set, &requested, set->options.classic_names, &s, err);
     if (rc < 0)
         return rc;
-    if (in->id.n > 0 && (old = find(set, in->id)) == NULL) {
+    if (in->id.n > 0 && (old = find_visible(set, in->id)) == NULL) {
         rc = err_set(err, -ENOENT, "silence not found");
         goto rejected;
     }
@@ -312,6 +353,7 @@ int silence_set_put(struct silence_set *set, const struct silence *in, struct no
         goto rejected;
     s.updated_wall_us = next_update_us(change.created ? NULL : old, now);
     s.expires_wall_ms = add_saturating(s.ends_wall_ms, set->options.retention_ms);
+    s.latest_end_wall_ms = change.created ? s.ends_wall_ms : latest_end_of(&s, old);
     rc = check_limits(set, &s, change.created, err);
     if (rc < 0)
         goto rejected;
@@ -331,7 +373,7 @@ rejected:
 int silence_set_expire(struct silence_set *set, struct str id, struct now now,
                        const struct silence **ret)
 {
-    struct stored_silence *k = find(set, id);
+    struct stored_silence *k = find_visible(set, id);
 
     if (k == NULL)
         return -ENOENT;
@@ -367,11 +409,14 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
 
     if (s.expires_wall_ms == WALL_ABSENT)
         s.expires_wall_ms = add_saturating(s.ends_wall_ms, set->options.retention_ms);
-    if (s.expires_wall_ms <= now.wall_ms)
+    s.latest_end_wall_ms = latest_end_of(&s, old);
+    if (s.expires_wall_ms <= now.wall_ms && !is_tombstone(&s, now))
         return SILENCE_GONE;
-    if (old != NULL && stored_version_wins(&old->s, &s))
+    if (old != NULL && stored_version_wins(&old->s, &s)) {
+        old->s.latest_end_wall_ms = s.latest_end_wall_ms;
         return SILENCE_OLD;
-    if (old == NULL && set->by_id.n >= SILENCES_MAX)
+    }
+    if (old == NULL && !is_tombstone(&s, now) && visible_count(set) >= SILENCES_MAX)
         return SILENCE_FULL;
     if (s.id.n == 0 || silence_wire_bytes(&s) > SILENCE_BYTES_MAX ||
         s.updated_wall_us == INT64_MAX || validate_and_copy(set, &s, false, &checked, err) < 0) {
@@ -403,10 +448,11 @@ static void update_all_states(struct silence_set *set, struct now now)
     free((void *)v);
 }
 
-void silence_set_tick(struct silence_set *set, struct now now,
-                      void (*on_gone)(const struct silence *s, void *arg), void *arg)
+size_t silence_set_tick(struct silence_set *set, struct now now,
+                        void (*on_gone)(const struct silence *s, void *arg), void *arg)
 {
     struct heap_node *first;
+    size_t dropped = 0;
 
     /* The clock was set back, so expired silences may be active again. */
     if (now.wall_ms < set->tick_wall_ms)
@@ -415,7 +461,7 @@ void silence_set_tick(struct silence_set *set, struct now now,
     while ((first = heap_first(&set->wakes)) != NULL && first->at_ms <= now.wall_ms) {
         struct stored_silence *k = CONTAINER_OF(first, struct stored_silence, wake);
 
-        if (k->last_state == SILENCE_EXPIRED) {
+        if (k->last_state == SILENCE_EXPIRED && !is_tombstone(&k->s, now)) {
             if (on_gone != NULL)
                 on_gone(&k->s, arg);
             remove_silence(set, k);
@@ -423,6 +469,16 @@ void silence_set_tick(struct silence_set *set, struct now now,
             update_state(set, k, now);
         }
     }
+    for (; set->tombstones.n > SILENCE_TOMBSTONES_MAX; dropped++) {
+        struct stored_silence *k =
+            CONTAINER_OF(heap_first(&set->tombstones), struct stored_silence, tombstone);
+
+        if (on_gone != NULL)
+            on_gone(&k->s, arg);
+        remove_silence(set, k);
+    }
+    set->stats.tombstones_dropped += dropped;
+    return dropped;
 }
 
 int64_t silence_set_next_wall_ms(const struct silence_set *set)
@@ -467,6 +523,13 @@ size_t silence_set_match(struct silence_set *set, struct labels l, struct now no
 }
 
 const struct silence *silence_set_find(const struct silence_set *set, struct str id)
+{
+    const struct stored_silence *k = find_visible(set, id);
+
+    return k != NULL ? &k->s : NULL;
+}
+
+const struct silence *silence_set_find_stored(const struct silence_set *set, struct str id)
 {
     const struct stored_silence *k = find(set, id);
 
@@ -537,7 +600,7 @@ size_t silence_set_query(const struct silence_set *set, const struct silence_que
         const struct stored_silence *k = stored_at(set, i);
         enum silence_state state = silence_state(&k->s, now);
 
-        if (matches_query(&k->s, q, state))
+        if ((q->with_tombstones || !heap_has(&k->tombstone)) && matches_query(&k->s, q, state))
             v[n++] = to_listed(k, state);
     }
     if (n > 1)
@@ -553,8 +616,10 @@ struct silence_stats silence_set_stats(const struct silence_set *set, struct now
 {
     struct silence_stats stats = set->stats;
 
-    for (size_t i = 0; i < set->wakes.n; i++)
-        stats.by_state[silence_state(&stored_at(set, i)->s, now)]++;
+    for (size_t i = 0; i < set->wakes.n; i++) {
+        if (!heap_has(&stored_at(set, i)->tombstone))
+            stats.by_state[silence_state(&stored_at(set, i)->s, now)]++;
+    }
     stats.unkeyed = match_index_stats(set->index).unkeyed;
     return stats;
 }
@@ -568,7 +633,9 @@ uint64_t silence_set_digest(const struct silence_set *set)
 {
     uint64_t sum = 0;
 
-    for (size_t i = 0; i < set->wakes.n; i++)
-        sum += silence_hash(&stored_at(set, i)->s);
+    for (size_t i = 0; i < set->wakes.n; i++) {
+        if (!heap_has(&stored_at(set, i)->tombstone))
+            sum += silence_hash(&stored_at(set, i)->s);
+    }
     return sum;
 }

@@ -4,6 +4,9 @@
  * A silence_set owns its silences, and pointers to them are valid until the set is next modified.
  * Only silence_set_tick deletes a silence, after its retention period.
  *
+ * A silence that was ended or shortened then remains as a tombstone until the latest end of any of
+ * its versions (M10). A tombstone rejects older versions, but is hidden from queries and limits.
+ *
  * Lookups use an index (match_index.h) instead of a result cache that could become stale. A silence
  * is rejected if its matchers do not compile in the exact form in which they will run, even if it
  * comes from a peer, so an invalid silence cannot affect the others.
@@ -19,6 +22,9 @@
 
 /* Hard limit that overrides the options. It includes silences from peers. */
 #define SILENCES_MAX 200000
+#define SILENCE_TOMBSTONES_MAX 5000 /* Beyond this, the oldest tombstones are deleted. */
+#define SILENCE_TOMBSTONES_WARNING \
+    "too many ended silences; forgetting the oldest, which a node that is offline could revive"
 #define SILENCE_SETS_MAX 64
 #define SILENCE_MATCHERS_MAX 256 /* Limit on the total over all matcher sets of one silence. */
 #define SILENCE_ID_BYTES_MAX 128
@@ -35,9 +41,11 @@ struct silence {
     int64_t starts_wall_ms, ends_wall_ms; /* On input, WALL_ABSENT means not specified. */
     /* When versions are merged, the later one wins. Ignored by silence_set_put. */
     int64_t updated_wall_us;
-    /* When the silence is deleted. In a merge, WALL_ABSENT means the end time plus the retention
+    /* When the retention period ends. In a merge, WALL_ABSENT means the end time plus the retention
      * period. */
     int64_t expires_wall_ms;
+    /* The latest end of any known version, or 0. Alertmanager's records do not contain it. */
+    int64_t latest_end_wall_ms;
     struct str created_by, comment;
     struct labels annotations;
     /* Encoded fields from a peer that this node preserves but does not interpret. */
@@ -53,7 +61,10 @@ const char *silence_state_text(enum silence_state state);
 /* Returns the encoded size of Alertmanager's MeshSilence record, excluding its legacy copy of the
  * first matcher set. Start, end and expiry times are counted with millisecond precision. */
 size_t silence_wire_bytes(const struct silence *s);
-uint64_t silence_hash(const struct silence *s); /* Hashes everything except expires_wall_ms. */
+/* Hashes everything except expires_wall_ms and latest_end_wall_ms. */
+uint64_t silence_hash(const struct silence *s);
+/* Returns whether an older version could outlast the silence's retention period. */
+bool silence_needs_tombstone(const struct silence *s);
 
 struct silence_options {
     /* Maximum number of stored silences, including expired ones. 0 means SILENCES_MAX. */
@@ -110,7 +121,8 @@ enum silence_merge {
 };
 
 /* Merges a silence received from a peer or loaded from the database. The version with the later
- * update time wins. Ties go to the version with the greater hash, so that all nodes agree. */
+ * update time wins. Ties go to the version with the greater hash, so that all nodes agree. The
+ * result may be a tombstone. Even a version that loses can raise latest_end_wall_ms. */
 enum silence_merge silence_set_merge(struct silence_set *set, const struct silence *in,
                                      struct now now, struct err *err);
 
@@ -119,12 +131,13 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
 void silence_set_prefetch(const struct silence_set *set, struct str id);
 
 /* Advances the set to the current time and deletes silences whose retention period has passed.
- * on_gone is called for each of them before it is deleted.
+ * on_gone is called for each of them before it is deleted. Returns the number of tombstones
+ * that were deleted because of their limit.
  *
  * Call this before querying the set at a new time. That matters most after the clock is set back,
  * because expired silences are not in the index. */
-void silence_set_tick(struct silence_set *set, struct now now,
-                      void (*on_gone)(const struct silence *s, void *arg), void *arg);
+size_t silence_set_tick(struct silence_set *set, struct now now,
+                        void (*on_gone)(const struct silence *s, void *arg), void *arg);
 /* Returns the next wall time at which a silence starts, ends or is deleted, or TIME_NEVER. The time
  * may be in the past after a clock jump. */
 int64_t silence_set_next_wall_ms(const struct silence_set *set);
@@ -139,11 +152,14 @@ bool silence_set_mutes(struct silence_set *set, struct labels l, struct now now)
 
 /* Returns the silence with this ID, or NULL if there is none. */
 const struct silence *silence_set_find(const struct silence_set *set, struct str id);
+/* Like silence_set_find, but also finds a tombstone. */
+const struct silence *silence_set_find_stored(const struct silence_set *set, struct str id);
 
 struct silence_query {
     unsigned states; /* Bit mask of the states to include, such as BIT(SILENCE_ACTIVE). */
     /* If not NULL, each of these matchers must appear verbatim in one of the silence's sets. */
     const struct matchers *filter;
+    bool with_tombstones; /* If true, tombstones count as expired silences. */
 };
 
 /* Sets *ret to the silences that pass the query and returns their number. The array is allocated in
@@ -154,6 +170,7 @@ size_t silence_set_query(const struct silence_set *set, const struct silence_que
 
 struct silence_stats {
     size_t by_state[3];
+    uint64_t tombstones_dropped; /* Tombstones deleted because of SILENCE_TOMBSTONES_MAX. */
     size_t unkeyed; /* Matcher sets that cannot be indexed and are checked for every alert. */
     uint64_t merge_invalid; /* Invalid silences skipped by silence_set_merge. */
     /* Silences that silence_set_merge added and updated, respectively. */

@@ -54,6 +54,8 @@ void silence_row_write(struct json_writer *w, const struct silence *s)
     JSON_PUT(w, KV("v", ROW_VERSION), KV("id", s->id));
     silence_sets_write(w, "sets", s->sets, s->sets_n);
     JSON_PUT_FIELDS(w, fields, s);
+    if (s->latest_end_wall_ms > s->ends_wall_ms)
+        json_put_i64(w, "latest_end_ms", s->latest_end_wall_ms);
     labels_put_json(w, "annotations", s->annotations);
     if (s->preserved_fields.n > 0)
         write_hex(w, "unread", s->preserved_fields);
@@ -187,6 +189,8 @@ static void read_member(struct json_reader *r, struct str key, struct arena *a, 
         read_sets(r, a, &s->sets, &s->sets_n);
     else if (str_eq_c(key, "annotations"))
         read_annotations(r, a, &s->annotations);
+    else if (str_eq_c(key, "latest_end_ms"))
+        good = json_reader_get_i64(r, &s->latest_end_wall_ms);
     else if (str_eq_c(key, "unread"))
         read_unread(r, a, &s->preserved_fields);
     else

@@ -19,7 +19,7 @@ static void merge_local(struct edge *e, const struct silence *s, struct now now,
 
     switch (edge_mute_merge_silence(e, s, now, out, &err)) {
     case SILENCE_MERGED:
-        s = silence_set_find(edge_silence_set(e), s->id);
+        s = silence_set_find_stored(edge_silence_set(e), s->id);
         edge_alert_hooks(e)->on_org_silence(e, s);
         OUT_LOG(out, edge_options(e)->log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
                 "applied a silence from a global node", KV("id", s->id),

@@ -260,14 +260,17 @@ enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence 
                                            struct out *out, struct err *err)
 {
     struct edge_mute *mute = edge_modules(e)->mute;
-    const struct silence *old = silence_set_find(mute->silences, s->id);
+    const struct silence *old = silence_set_find_stored(mute->silences, s->id);
     bool existed = old != NULL, was_expired = existed && silence_state(old, now) == SILENCE_EXPIRED;
+    int64_t latest_end_ms = existed ? old->latest_end_wall_ms : 0;
     enum silence_merge merged = silence_set_merge(mute->silences, s, now, err);
     bool is_expired;
 
+    if (existed && merged == SILENCE_OLD && old->latest_end_wall_ms > latest_end_ms)
+        edge_mute_put_silence(e, old, out);
     if (merged != SILENCE_MERGED)
         return merged;
-    s = silence_set_find(mute->silences, s->id);
+    s = silence_set_find_stored(mute->silences, s->id);
     is_expired = silence_state(s, now) == SILENCE_EXPIRED;
     edge_mute_put_silence(e, s, out);
     if (!is_expired || !was_expired)
@@ -282,7 +285,8 @@ enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence 
 void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
-                                                       BIT(SILENCE_EXPIRED)};
+                                                       BIT(SILENCE_EXPIRED),
+                                             .with_tombstones = true};
     struct edge_mute *m = edge_modules(e)->mute;
     const struct silence *const *v;
     size_t n = silence_set_query(m->silences, &all, now, scratch, &v);
@@ -302,7 +306,7 @@ bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
 
     while (m->unwritten.next < m->unwritten.n) {
         const struct silence *s =
-            silence_set_find(m->silences, m->unwritten.ids[m->unwritten.next]);
+            silence_set_find_stored(m->silences, m->unwritten.ids[m->unwritten.next]);
 
         if (out_row_bytes(out) >= end)
             return false;
@@ -330,7 +334,11 @@ static void on_silence_deleted(const struct silence *s, void *arg)
 
 void edge_mute_tick(struct edge *e, struct now now, struct out *out)
 {
-    silence_set_tick(edge_modules(e)->mute->silences, now, on_silence_deleted, out);
+    size_t dropped =
+        silence_set_tick(edge_modules(e)->mute->silences, now, on_silence_deleted, out);
+
+    if (dropped > 0)
+        OUT_LOG(out, LOG_WARN, "silence", SILENCE_TOMBSTONES_WARNING, KV("silences", dropped));
 }
 
 int64_t edge_mute_next_ms(const struct edge *e, struct now now)
@@ -585,6 +593,10 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
                     "How many silence queries were received.", mute->queries);
     metrics_gauge(m, "alertmanager_inhibition_rules", "Number of configured inhibition rules.",
                   (int64_t)edge_config(e)->am->inhibit_rules_n);
+    metrics_counter(m, "tocsin_silence_tombstones_dropped_total",
+                    "Total number of ended silences that were forgotten before their original end "
+                    "because the limit was reached.",
+                    s.tombstones_dropped);
     metrics_gauge(m, "tocsin_silences_unkeyed",
                   "Number of silence matcher sets that cannot be indexed and must be checked "
                   "against every alert.",

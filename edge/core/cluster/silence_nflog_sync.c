@@ -284,6 +284,25 @@ struct merged_record {
     enum gossip_scope scope; /* the peers to which the record may be relayed */
 };
 
+/* How long a peer lists a silence as expired after it was corrected. */
+#define CORRECTION_KEPT_MS MS_PER_H
+
+/* M10: corrects a peer that still applies a silence of which this edge has only a tombstone. The
+ * record gets a new expiry time, because Alertmanager ignores a record that is past its retention.
+ */
+static void correct_revived_silence(struct edge *e, const struct silence *stale)
+{
+    struct now now = edge_modules(e)->cluster->base.now;
+    struct silence ended;
+
+    if (silence_state(stale, now) == SILENCE_EXPIRED ||
+        silence_set_find(edge_silence_set(e), stale->id) != NULL)
+        return;
+    ended = *silence_set_find_stored(edge_silence_set(e), stale->id);
+    ended.expires_wall_ms = now.wall_ms + CORRECTION_KEPT_MS;
+    edge_cluster_send_silence(e, &ended);
+}
+
 static void merge_silence(struct edge *e, struct import *im, struct arena *scratch,
                           struct merged_record *t, struct out *out)
 {
@@ -293,6 +312,8 @@ static void merge_silence(struct edge *e, struct import *im, struct arena *scrat
     if (t->step != IMPORT_RECORD)
         return;
     t->result = edge_import_silence(e, &s, edge_modules(e)->cluster->base.now, out, &t->err);
+    if (t->result == IMPORT_KNOWN)
+        correct_revived_silence(e, &s);
     t->id = s.id;
     t->scope = scope_of(&s);
 }

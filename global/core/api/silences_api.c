@@ -6,6 +6,7 @@
 
 #include "common/core/api/silence_json.h"
 #include "common/core/model/matcher_contradictions.h"
+#include "common/core/model/tombstone.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/api/silence_warnings.h"
 #include "global/core/config/config.h"
@@ -350,6 +351,8 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     if (!pending_write_may_begin(g, r, out) || !global_silence_read(g, r, &s, out))
         return;
     recurs = prepare_next_occurrence(g, &s, a, &next);
+    if (recurs) /* M10: the previous version had no end. */
+        s.latest_end_wall_ms = node_now(g).wall_ms + TOMBSTONE_KEPT_MS;
     rc = silence_set_put(global_silences_set(g), &s, node_now(g), global_silences_rand(g), &change,
                          &err);
     silence_clear(&s);

@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/model/tombstone.h"
 #include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/config/config.h"
@@ -138,7 +139,7 @@ static const struct silence *replace(struct global *g, const struct silence *wit
 
     if (silence_set_merge(state_of(g)->set, with, node_now(g), &err) != SILENCE_MERGED)
         return NULL;
-    s = silence_set_find(state_of(g)->set, id);
+    s = silence_set_find_stored(state_of(g)->set, id);
     publish(g, s, out);
     return s;
 }
@@ -192,6 +193,16 @@ static bool has_paging_duty(const struct global *g)
     return s != NULL;
 }
 
+/* M10: every node publishes a silence that needs a tombstone, because other nodes' mirrors expire
+ * and their origin may be down when a node returns. */
+static void keep_tombstone(struct global *g, struct str id, struct out *out)
+{
+    const struct silence *s = silence_set_find_stored(state_of(g)->set, id);
+
+    if (silence_needs_tombstone(s))
+        publish(g, s, out);
+}
+
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct global_silences *t = state_of(g);
@@ -214,10 +225,14 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
             /* An older node may have sent the edges matcher sets that cover too many teams. */
             queue_compile(t, u->id);
         } else if (!u->replayed && has_paging_duty(g)) { /* The origin may not reach every edge. */
-            publish(g, silence_set_find(t->set, u->id), out);
+            publish(g, silence_set_find_stored(t->set, u->id), out);
         }
+        if (!u->replayed)
+            keep_tombstone(g, u->id, out);
         return MERGE_CHANGED;
     case SILENCE_OLD:
+        if (!u->replayed)
+            keep_tombstone(g, u->id, out);
         return MERGE_UNCHANGED;
     case SILENCE_INVALID:
     case SILENCE_FULL:
@@ -231,7 +246,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    publish(g, silence_set_find(state_of(g)->set, u->id), out);
+    publish(g, silence_set_find_stored(state_of(g)->set, u->id), out);
 }
 
 /* ---- matching alerts ---- */
@@ -285,7 +300,7 @@ bool global_silences_apply(const struct global *g, struct member *m)
 static bool matches_changed_silence(const struct global_silences *t, struct labels l)
 {
     VEC_EACH (&t->changed, const struct silence_id, n) {
-        const struct silence *s = silence_set_find(t->set, str_from(n->id));
+        const struct silence *s = silence_set_find_stored(t->set, str_from(n->id));
 
         for (size_t i = 0; s != NULL && i < s->sets_n; i++) {
             if (matchers_match(&s->sets[i], l))
@@ -326,6 +341,8 @@ const struct silence *global_silences_expire(struct global *g, struct str id, st
     last.starts_wall_ms = min_i64(s->starts_wall_ms, node_now(g).wall_ms);
     last.ends_wall_ms = min_i64(s->ends_wall_ms, node_now(g).wall_ms);
     last.expires_wall_ms = WALL_ABSENT;
+    if (silence_repeats(s))
+        last.latest_end_wall_ms = node_now(g).wall_ms + TOMBSTONE_KEPT_MS;
     last.updated_wall_us = max_i64(node_now(g).wall_ms * 1000, s->updated_wall_us + 1);
     return replace(g, &last, out);
 }
@@ -451,7 +468,8 @@ static void queue_missed_recurrences(struct global *g, struct out *out)
     }
 }
 
-static void add_team_records(struct global *g, struct out *out)
+/* Adds what the silences of older releases lack. */
+static void upgrade_silences(struct global *g, struct out *out)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
@@ -462,8 +480,10 @@ static void add_team_records(struct global *g, struct out *out)
     /* Copy the IDs first, because changing the set invalidates `v`. */
     for (size_t i = 0; i < n; i++)
         ids[i] = arena_str(out_arena(out), v[i]->id);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         add_team_record(g, ids[i], out);
+        keep_tombstone(g, ids[i], out);
+    }
 }
 
 static void start(struct global *g, struct out *out)
@@ -472,7 +492,7 @@ static void start(struct global *g, struct out *out)
 
     rand_seed(&t->rand, xxh64(node_context(g)->boot, sizeof(node_context(g)->boot),
                               str_hash(str_from(node_name(g)))));
-    add_team_records(g, out);
+    upgrade_silences(g, out);
     silence_set_watch(t->set, collect_id, &t->changed);
     for (struct member *a = member_first(g); a != NULL; a = member_next(a))
         (void)global_silences_apply(g, a);
@@ -543,8 +563,10 @@ void global_silences_changed(struct global *g, const struct silence *s, bool cre
 static void tick_silences(struct global *g, struct out *out)
 {
     struct silence_ids gone = {0};
+    size_t dropped = silence_set_tick(state_of(g)->set, node_now(g), collect_id, &gone);
 
-    silence_set_tick(state_of(g)->set, node_now(g), collect_id, &gone);
+    if (dropped > 0)
+        OUT_LOG(out, LOG_WARN, COMPONENT, SILENCE_TOMBSTONES_WARNING, KV("silences", dropped));
     VEC_EACH (&gone, const struct silence_id, n) {
         mirror_forget(g, mirror_name(&silence_mirror_kind, str_from(n->id), out_arena(out)), out);
         edge_matchers_drop(&state_of(g)->edges, str_from(n->id));
@@ -662,6 +684,10 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
         silenced += a->silenced && a->holds_open;
     metrics_gauge(m, "tocsin_global_alerts_silenced",
                   "Number of firing alerts that are suppressed by a global silence.", silenced);
+    metrics_counter(m, "tocsin_global_silence_tombstones_dropped_total",
+                    "Total number of ended silences that were forgotten before their original end "
+                    "because the limit was reached.",
+                    s.tombstones_dropped);
     metrics_counter(m, "tocsin_global_silences_refused_total",
                     "Total number of silences from other global nodes that were rejected because "
                     "they were invalid or the limit was reached.",

@@ -284,6 +284,57 @@ static void ticks_activate_expire_and_remove_silences(void **state)
     assert_true(silence_set_next_wall_ms(f->set) == TIME_NEVER);
 }
 
+static struct silence put_and_expire(struct fixture *f, int64_t at)
+{
+    struct silence s = make_silence(f, at, T0 + MS_PER_DAY, new_matcher(MATCH_EQ, "a", "b"));
+    const struct silence *ended;
+
+    s.id = arena_str(f->a, put(f, s, at).silence->id);
+    assert_int_equal(silence_set_expire(f->set, s.id, NOW(at + 1), &ended), 0);
+    return s;
+}
+
+static void a_hidden_tombstone_lasts_until_the_latest_end(void **state)
+{
+    struct fixture *f = *state;
+    struct silence stale = put_and_expire(f, T0);
+    struct now later = NOW(T0 + 2 * MS_PER_H);
+    struct silence_query expired = {.states = BIT(SILENCE_EXPIRED)};
+    const struct silence *const *listed, *ended;
+    struct silence_change change;
+
+    silence_set_tick(f->set, later, NULL, NULL);
+    stale.ends_wall_ms += MS_PER_DAY;
+    assert_int_equal(silence_set_merge(f->set, &stale, later, &f->err), SILENCE_OLD);
+    assert_null(silence_set_find(f->set, stale.id));
+    assert_int_equal(silence_set_query(f->set, &expired, later, f->a, &listed), 0);
+    assert_int_equal(silence_set_stats(f->set, later).by_state[SILENCE_EXPIRED], 0);
+    assert_int_equal(silence_set_expire(f->set, stale.id, later, &ended), -ENOENT);
+    assert_int_equal(silence_set_put(f->set, &stale, later, &f->rand, &change, &f->err), -ENOENT);
+    silence_set_options(f->set, (struct silence_options){.silences_max = 1});
+    (void)put_and_expire(f, later.wall_ms);
+
+    silence_set_tick(f->set, NOW(stale.ends_wall_ms - 1), NULL, NULL);
+    assert_non_null(silence_set_find_stored(f->set, stale.id));
+    silence_set_tick(f->set, NOW(stale.ends_wall_ms), NULL, NULL);
+    assert_null(silence_set_find_stored(f->set, stale.id));
+}
+
+static void the_oldest_tombstone_is_dropped_at_the_limit(void **state)
+{
+    struct fixture *f = *state;
+    struct silence oldest = put_and_expire(f, T0);
+    struct now later = NOW(T0 + 2 * MS_PER_H);
+    int removed = 0;
+
+    for (int n = 1; n <= SILENCE_TOMBSTONES_MAX; n++)
+        (void)put_and_expire(f, T0 + n);
+    assert_int_equal(silence_set_tick(f->set, later, count_removed, &removed), 1);
+    assert_int_equal(removed, 1);
+    assert_int_equal(silence_set_stats(f->set, later).tombstones_dropped, 1);
+    assert_null(silence_set_find_stored(f->set, oldest.id));
+}
+
 static void the_later_version_wins(void **state)
 {
     struct fixture *f = *state;
@@ -434,6 +485,10 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(expiring_sets_the_end_to_the_current_time, setup, teardown),
         cmocka_unit_test_setup_teardown(ticks_activate_expire_and_remove_silences, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_hidden_tombstone_lasts_until_the_latest_end, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(the_oldest_tombstone_is_dropped_at_the_limit, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(the_later_version_wins, setup, teardown),
         cmocka_unit_test_setup_teardown(versions_with_equal_timestamps_converge, setup, teardown),
         cmocka_unit_test_setup_teardown(invalid_silence_from_a_peer_does_not_affect_others, setup,

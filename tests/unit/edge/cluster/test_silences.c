@@ -66,6 +66,29 @@ static void silence_expiry_is_replicated(void **state)
     cluster_net_free(net);
 }
 
+static void a_returning_peer_does_not_revive_an_ended_silence(void **state UNUSED)
+{
+    struct cluster_net *net = cluster_net_new(2, CONFIG);
+    char path[64];
+
+    cluster_net_start_all(net);
+    make_silence(net, 0,
+                 "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"Down\",\"isRegex\":false}],"
+                 "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2027-01-01T00:00:00Z\","
+                 "\"createdBy\":\"me\",\"comment\":\"long\"}");
+    cluster_net_advance(net, MS_PER_S);
+    (void)snprintf(path, sizeof(path), "/api/v2/silence/%.36s",
+                   strstr(get_body(net, 1, "/api/v2/silences"), "\"id\":\"") + 6);
+    cluster_net_kill(net, 1);
+    assert_int_equal(edge_call_api(cluster_net_node(net, 0), "DELETE", path, "", "")->status, 200);
+    cluster_net_kill(net, 0);
+    cluster_net_advance(net, 7 * MS_PER_DAY);
+    cluster_net_start_all(net);
+    assert_int_equal(edge_call_api(cluster_net_node(net, 0), "GET", path, "", "")->status, 404);
+    assert_contains(get_body(net, 1, path), "\"state\":\"expired\"");
+    cluster_net_free(net);
+}
+
 /* Gossips a silence with two matcher sets to edge i. Newer Alertmanager versions create such
  * silences, but the edge's API cannot. */
 static void gossip_silence_with_two_sets(struct cluster_net *net, size_t i, const char *id)
@@ -383,6 +406,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(silence_is_replicated_to_all_peers),
         cmocka_unit_test(silence_expiry_is_replicated),
+        cmocka_unit_test(a_returning_peer_does_not_revive_an_ended_silence),
         cmocka_unit_test(silence_with_several_matcher_sets_is_replicated),
         cmocka_unit_test(new_peer_gets_all_silences_from_the_state_exchange),
         cmocka_unit_test(silences_spread_quickly_after_a_partition),
