@@ -4,10 +4,9 @@
 
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/core/model/tombstone.h"
 #include "edge/core/sender_alerts/record_codec.h"
 #include "edge/core/senders/protocol.h"
-
-#define TOMBSTONE_KEPT_MS (30 * MS_PER_DAY)
 
 /* The state of one sender, which need not be in this edge's configuration. */
 struct sender_account {

@@ -75,7 +75,7 @@ static void test_bytes_and_tombstones_are_limited(void **state UNUSED)
     driver_advance(&d, 5 * MS_PER_S);
     edge_restart(&d, AM, SITE);
     assert_contains(metrics(&d), "tocsin_sender_resolved_alerts{sender=\"tool\"} 9\n");
-    d.now.wall_ms += 31 * MS_PER_DAY;
+    d.now.wall_ms += 91 * MS_PER_DAY;
     edge_restart(&d, AM, SITE);
     assert_contains(metrics(&d), "tocsin_sender_resolved_alerts{sender=\"tool\"} 0\n");
     assert_non_null(firing(&d, 1));
