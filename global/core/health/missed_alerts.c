@@ -231,6 +231,10 @@ static bool was_handled(const struct global *g, const struct missed *x)
     const struct dedup *d = dedup_find(g, str_from(x->key));
     const struct incident *i = d != NULL ? d->last : NULL;
 
+    /* M10: the incident has passed its retention while this node was away. */
+    if (d != NULL && node_now(g).mono_ms - x->began_mono_ms > node_config(g)->retention_ms &&
+        past_wall_to_mono(g, d->deleted_resolved_wall_ms) >= x->began_mono_ms)
+        return true;
     if (d != NULL && d->mirror_generation > d->generation)
         return d->mirror_open ||
                past_wall_to_mono(g, d->mirror_resolved_wall_ms) >= x->began_mono_ms;

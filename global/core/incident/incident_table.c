@@ -317,13 +317,25 @@ struct dedup *dedup_linked(const struct global *g, const struct dedup *d)
     return d->linked_key[0] != '\0' ? dedup_find(g, str_from(d->linked_key)) : NULL;
 }
 
+/* M10: a node that was away deletes an incident late, but forgets its number with the others. */
+static bool was_recently_used(const struct global *g, const struct dedup *d)
+{
+    if (node_now(g).wall_ms < d->kept_until_wall_ms)
+        return true;
+    if (node_now(g).mono_ms - d->idle_mono_ms >= DEDUP_KEPT_MS)
+        return false;
+    return d->generation == 0 || d->deleted_resolved_wall_ms == 0 ||
+           node_now(g).wall_ms - d->deleted_resolved_wall_ms <=
+               node_config(g)->retention_ms + DEDUP_KEPT_MS;
+}
+
 /* Returns whether the entry can be deleted. It is kept while another node has the incident open,
  * and for the retention period after that node has resolved it. */
 static bool is_idle(const struct global *g, const struct dedup *d)
 {
     const struct dedup *to = dedup_linked(g, d);
 
-    if (d->incidents_n > 0 || node_now(g).mono_ms - d->idle_mono_ms < DEDUP_KEPT_MS ||
+    if (d->incidents_n > 0 || was_recently_used(g, d) ||
         (to != NULL && (to->last != NULL || to->mirror_open)))
         return false;
     return d->mirror_generation == 0 ||

@@ -13,7 +13,10 @@ struct dedup {
     size_t incidents_n; /* Number of incidents with this key on this node. */
     /* When the entry was created or an incident with this key was last deleted. */
     int64_t idle_mono_ms;
-    struct incident *last; /* The newest generation on this node, or NULL if there is none. */
+    /* When the newest incident that is deleted or past its retention resolved, or 0. */
+    int64_t deleted_resolved_wall_ms;
+    int64_t kept_until_wall_ms; /* The end of the key's last tombstone, or 0. */
+    struct incident *last;      /* The newest generation on this node, or NULL if there is none. */
     /* Generation number of `last`. It is kept after that incident is deleted. */
     uint64_t generation;
     /* The newest generation that a mirror has reported. The other mirror_* fields describe that
@@ -102,6 +105,12 @@ struct dedup *dedup_get(struct global *g, struct str key);
 bool dedup_link(struct global *g, struct str key, struct str to);
 /* Returns the entry that `d` is linked to, or NULL. */
 struct dedup *dedup_linked(const struct global *g, const struct dedup *d);
+
+static inline void dedup_note_deleted(struct dedup *d, int64_t resolved_wall_ms)
+{
+    d->deleted_resolved_wall_ms = max_i64(d->deleted_resolved_wall_ms, resolved_wall_ms);
+}
+
 /* Deletes the entries that have no incident and whose generation number is not needed anymore. */
 void dedups_purge(struct global *g);
 size_t dedup_count(const struct global *g);

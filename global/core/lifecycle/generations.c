@@ -9,6 +9,10 @@
 #include "global/core/incident/gaps.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/lifecycle/incident_rows.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
@@ -148,4 +152,63 @@ struct dedup *generation_key_for(struct global *g, struct str key, const struct 
     return to != NULL && (d->last == NULL || d->last->resolved) && generation_continues(g, to, m)
                ? to
                : d;
+}
+
+/* ---- keys whose incidents are past their retention ---- */
+
+bool generation_absorb_expired(struct global *g, const struct incident *remote)
+{
+    if (!remote->resolved ||
+        node_now(g).wall_ms - remote->resolved_wall_ms <= node_config(g)->retention_ms)
+        return false;
+    /* A forced resolve lasts as long as its firings, and a manual incident has no alerts that would
+     * show that an older, open mirror is outdated. */
+    if (remote->forced)
+        return false;
+    dedup_note_deleted(dedup_get(g, str_from(remote->dedup_key)), remote->resolved_wall_ms);
+    return true;
+}
+
+static bool restarts_numbering(const struct global *g, const struct dedup *d,
+                               const struct incident *remote)
+{
+    int64_t ended_ms = max_i64(d->deleted_resolved_wall_ms, d->mirror_resolved_wall_ms);
+
+    if (remote->generation > d->generation && remote->generation >= d->mirror_generation)
+        return false;
+    /* An outdated mirror has a low number too, but no node had forgotten the key when it opened. */
+    if (ended_ms == 0 || remote->opened_wall_ms - ended_ms <= node_config(g)->retention_ms)
+        return false;
+    if (d->last == NULL) /* A higher number that another node uses takes precedence. */
+        return d->incidents_n == 0 && !(d->mirror_open && d->mirror_generation > d->generation);
+    return d->incidents_n == 1 && !d->last->resolved && generation_is_unused(g, d->last);
+}
+
+struct incident *generation_follow_numbering(struct global *g, const struct incident *remote,
+                                             struct out *out)
+{
+    struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
+    struct incident *unused = d->last;
+    struct member *m, *next;
+
+    if (remote->resolved || !restarts_numbering(g, d, remote))
+        return NULL;
+    d->last = NULL;
+    d->generation = remote->generation - 1;
+    d->mirror_generation = remote->generation;
+    d->mirror_open = true;
+    d->mirror_resolved_wall_ms = 0;
+    if (unused != NULL) {
+        lifecycle_resolve(g, unused, "superseded", "another node has the incident under another ID",
+                          STR_EMPTY, out);
+        TAILQ_FOREACH_SAFE (m, &unused->holding, holding_link, next) {
+            incident_remove_member(m);
+            lifecycle_join(g, m, out);
+            member_put(g, m, out);
+        }
+        incident_put_row(unused, out); /* The history takes the resolve from this row. */
+        incident_forget(g, unused, out);
+    }
+    d->deleted_resolved_wall_ms = 0;
+    return d->last;
 }

@@ -15,6 +15,7 @@ struct dedup;
 struct global;
 struct incident;
 struct member;
+struct out;
 
 /* Returns the generation number for a new incident with this key. */
 uint64_t generation_next(const struct global *g, const struct dedup *d);
@@ -42,3 +43,13 @@ struct dedup *generation_key_for(struct global *g, struct str key, const struct 
 bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a);
 /* Returns whether another node saw this alert resolve while this node could not reach its site. */
 bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a);
+
+/* The following functions take the mirror of an incident that this node does not have (M10). */
+
+/* If `remote` is past its retention, records only when it resolved and returns true. */
+bool generation_absorb_expired(struct global *g, const struct incident *remote);
+/* A node that has forgotten a key numbers its incidents from 1 again. Nodes forget a key at
+ * different times, so a node that remembers only deleted incidents adopts the number of `remote`.
+ * Returns the incident with that number if this node already had the alerts, and otherwise NULL. */
+struct incident *generation_follow_numbering(struct global *g, const struct incident *remote,
+                                             struct out *out);

@@ -449,7 +449,11 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
     if (json_view_parse_object(u->body, a, &o, NULL) < 0 || !incident_read_mirrored(o, remote) ||
         !matches_id(remote, u->id)) {
         mirrors_note_bad_body(g);
+    } else if (i == NULL && generation_absorb_expired(g, remote)) {
+        mirror_note_end(u, remote->resolved_wall_ms);
     } else if (!is_abandoned(g, i, remote, u->origin)) {
+        if (i == NULL && !u->own)
+            i = generation_follow_numbering(g, remote, out);
         struct dedup *d = record_generation(g, remote, u->origin);
         struct incident *last = d->last;
         struct str current_key = STR_EMPTY;
@@ -496,6 +500,7 @@ const struct mirror_kind incident_mirror_kind = {
     .has_rows = true,
     .merge = merge_mirror,
     .on_reset = timeline_preserve_lost,
+    .start = retention_restore_tombstones,
     .has_subject = incident_exists,
     .has_many_sites = incident_has_many_sites,
     .recover = recovery_restore_history,

@@ -1,7 +1,9 @@
 #include "global/core/lifecycle/retention.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/model/tombstone.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
@@ -10,6 +12,7 @@
 #include "global/core/incident/recovered_mirror_buffer.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
@@ -18,6 +21,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
+#include "global/core/sites/report_tombstones.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_eviction.h"
 
@@ -79,16 +83,85 @@ void incident_drop_member(struct global *g, struct member *m, struct out *out)
     member_delete(g, m, out);
 }
 
-/* Deletes the incident with its rows, members and mirrors, and frees it. */
-static void incident_forget(struct global *g, struct incident *i, struct out *out)
+static bool is_open_elsewhere(const struct global *g, const struct incident *i)
+{
+    const struct mirror *m = mirror_other_of(g, incident_id(i));
+
+    while (m != NULL && m->ended_wall_ms != 0)
+        m = mirror_other_of_next(m);
+    return m != NULL;
+}
+
+static void keep_tombstone(const struct global *g, struct dedup *d, struct mirror *own,
+                           int64_t resolved_wall_ms)
+{
+    int64_t until_ms = resolved_wall_ms + TOMBSTONE_KEPT_MS;
+
+    d->kept_until_wall_ms = max_i64(d->kept_until_wall_ms, until_ms);
+    /* A mirror without an incident expires `retention` after this time. */
+    own->ended_wall_ms = until_ms - node_config(g)->retention_ms;
+}
+
+/* M10: if another node has not reported that the incident is resolved, this node keeps its own
+ * mirror as a tombstone. The tombstone resolves the incident at a node that returns, and its
+ * generation number keeps that node from reviving the incident here. */
+static void forget_mirrors(struct global *g, const struct incident *i, struct out *out)
+{
+    struct mirror *own = mirror_find(g, str_from(node_name(g)), incident_id(i)), *other;
+    struct dedup *d = dedup_get(g, str_from(i->dedup_key));
+
+    dedup_note_deleted(d, i->resolved_wall_ms);
+    if (own == NULL || !is_open_elsewhere(g, i)) {
+        mirror_forget(g, incident_id(i), out);
+        return;
+    }
+    keep_tombstone(g, d, own, i->resolved_wall_ms);
+    while ((other = mirror_other_of(g, incident_id(i))) != NULL)
+        mirror_drop(g, other, out);
+}
+
+static void restore_tombstone(struct global *g, struct mirror *own)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    struct str key = STR_EMPTY;
+    uint64_t generation = 0;
+    struct dedup *d;
+
+    if (json_view_parse_object(own->body, a, &o, NULL) < 0 || mirror_read_end(o) == 0)
+        return;
+    if (JSON_GET(o, NULL, INTO("dedup_key", &key), INTO("generation", &generation)) < 0 ||
+        key.n != DEDUP_KEY_N)
+        return;
+    d = dedup_get(g, key);
+    dedup_note_deleted(d, mirror_read_end(o));
+    keep_tombstone(g, d, own, mirror_read_end(o));
+    if (d->last == NULL && generation > d->generation)
+        d->generation = generation;
+}
+
+void retention_restore_tombstones(struct global *g, struct out *out UNUSED)
+{
+    for (struct mirror *m = mirror_own_first(g); m != NULL; m = TAILQ_NEXT(m, link)) {
+        if (m->kind == &incident_mirror_kind && !incident_exists(g, m->incident))
+            restore_tombstone(g, m);
+    }
+}
+
+void incident_forget(struct global *g, struct incident *i, struct out *out)
 {
     struct member *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next)
-        incident_drop_member(g, m, out);
+    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+        incident_remove_member(m);
+        if (report_is_tombstone(g, m))
+            member_put(g, m, out);
+        else
+            incident_drop_member(g, m, out);
+    }
     timeline_forget(g, i, out);
     out_delete(out, GLOBAL_ROW_INCIDENT, incident_id(i));
-    mirror_forget(g, incident_id(i), out);
+    forget_mirrors(g, i, out);
     actions_forget(g, i, out);
     pages_drop(g, i, "forgotten", out);
     followups_cancel(g, i, out);
@@ -226,8 +299,10 @@ int64_t incidents_purge(struct global *g, struct out *out)
     t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
     incidents_purge_by(g, mirror_kinds_expire(g, out));
     recovery_buffer_purge(g);
-    if (!node_context(g)->dry_run || ++t->purges % DRY_RUN_PURGES_PER_SCAN == 0)
+    if (!node_context(g)->dry_run || ++t->purges % DRY_RUN_PURGES_PER_SCAN == 0) {
         dedups_purge(g);
+        report_tombstones_purge(g, out);
+    }
     return t->purge_mono_ms;
 }
 

@@ -16,6 +16,10 @@ struct retention *retention_new(void);
 int64_t incidents_purge(struct global *g, struct out *out);
 /* Schedules the next purge for no later than `at_mono_ms`. */
 void incidents_purge_by(struct global *g, int64_t at_mono_ms);
+/* Deletes a resolved incident with its rows, members and mirrors, and frees it. */
+void incident_forget(struct global *g, struct incident *i, struct out *out);
+/* Restores the generation numbers of deleted incidents from their tombstones, at startup. */
+void retention_restore_tombstones(struct global *g, struct out *out);
 void incident_free(struct incident *i);
 /* Returns the effective retention. It is shorter than the configured one if the incident limit has
  * forced early deletions. */

@@ -6,6 +6,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
+#include "global/core/sites/report_tombstones.h"
 #include "global/core/sites/reported_alert_row.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stale_reports.h"
@@ -552,9 +553,9 @@ int64_t members_tick(struct global *g, struct out *out)
     TAILQ_FOREACH_SAFE (m, &node_modules(g)->members->orphans, orphan_link, next) {
         if (m->orphan_mono_ms + MEMBER_ORPHAN_MS > node_now(g).mono_ms)
             return m->orphan_mono_ms + MEMBER_ORPHAN_MS;
-        if (m->incident == NULL) {
+        if (m->incident == NULL && !report_is_tombstone(g, m)) {
             member_delete(g, m, out);
-        } else { /* The member has joined an incident in the meantime. */
+        } else { /* Its incident or report_tombstones_purge deletes the member. */
             TAILQ_REMOVE(&node_modules(g)->members->orphans, m, orphan_link);
             m->orphan_mono_ms = -1;
         }

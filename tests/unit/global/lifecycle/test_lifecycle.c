@@ -744,11 +744,14 @@ static void a_dead_edge_does_not_prevent_a_purge(void **state)
     advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->title, "TocsinEdgeMissing fra1/e1");
-    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 0);
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 2); /* M10: both reports are tombstones. */
     /* The key is kept because other nodes may still have the incident. */
     assert_int_equal(dedup_count(global_of_world(&w)), 2);
     advance_with_duty(&w, fra_e2, UUID_B, 25 * MS_PER_H);
     assert_int_equal(dedup_count(global_of_world(&w)), 1);
+    w.now.wall_ms += 60 * MS_PER_DAY;
+    advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 0);
     /* The crashed edge returns and reports the alert as firing. */
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2);
     assert_false(newest(&w)->resolved);
