@@ -33,6 +33,7 @@ static void restrict_actions(struct record *story)
 {
     unsigned firing = 0;
     size_t kept = 0;
+    bool was_forced = false;
 
     for (size_t i = 0; i < story->events.n; i++) {
         struct event e = story->events.v[i];
@@ -43,6 +44,10 @@ static void restrict_actions(struct record *story)
             continue;
         if (verb_is_request(e.verb) && !is_answered)
             continue;
+        /* The only open incident may be the one that the suppressed host has opened. */
+        if (e.verb >= ACK && was_forced)
+            continue;
+        was_forced |= e.verb == FORCE_RESOLVE;
         story->events.v[kept++] = e;
     }
     story->events.n = kept;
