@@ -67,16 +67,30 @@ static bool was_unreachable(const struct paths *p, const struct message *m, unsi
     return false;
 }
 
+/* R8: Returns whether the message may page a successor, which begins no step. */
+static bool follows_shift_change(const struct record *r, const struct message *m)
+{
+    int changed_at = r->org.handoff <= m->t ? r->org.handoff : 0;
+
+    VEC_EACH (&r->events, const struct event, e) {
+        if (e->verb >= OVERRIDE && e->verb <= REMOVE_USER && e->t <= m->t)
+            changed_at = (int)max_i64(changed_at, e->t + e->span <= m->t ? e->t + e->span : e->t);
+    }
+    return m->t <= changed_at + 2 * DIGEST_S;
+}
+
 /* Returns whether `o` is a page of a step before the one that caused `m`. */
-static bool is_earlier_step(const struct message *o, const struct message *m, int incident)
+static bool is_earlier_step(const struct record *r, const struct message *o,
+                            const struct message *m, int incident)
 {
     if (!o->is_page || !HAS(o->incidents, incident) || o->method == BY_STANDBY ||
         o->method == BY_CALL)
         return false;
     if (o->mark == UNMARKED)
         return o->t < m->t;
-    /* The retries, calls and digests of a step inherit its mark. */
-    return o->keys[incident] != m->keys[incident] && o->t + 2 * DIGEST_S < m->t;
+    /* The retries, calls, digests and successors of a step inherit its mark. */
+    return o->keys[incident] != m->keys[incident] && o->t + 2 * DIGEST_S < m->t &&
+           !follows_shift_change(r, m);
 }
 
 /* Returns the time by which each of the message's incidents had last been paged or begun to fire. A
@@ -93,7 +107,7 @@ static int waiting_since(const struct record *r, const struct message *m)
                        ? e->t
                        : last;
         for (const struct message *o = r->messages.v; o < m; o++)
-            last = is_earlier_step(o, m, (int)i) ? o->t : last;
+            last = is_earlier_step(r, o, m, (int)i) ? o->t : last;
         since = (int)min_i64(since, last);
     }
     return since;
