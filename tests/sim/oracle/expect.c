@@ -593,8 +593,10 @@ static bool joins_as_bystander(struct watch *w, unsigned alert)
         return false;
     if (w->now - w->resolved_at > REOPEN_WINDOW_S || !(alert & suppressed_alerts(w)))
         return false;
-    if (w->outranks && (alert & w->members & ~w->bystanders))
-        return false; /* R7 */
+    if (!(alert & w->bystanders))
+        return false; /* Its firing has outlasted the gap. */
+    if (is_faulty(w->paths, w->path, w->resolved_at, w->now) && other_reading(w))
+        return false; /* The node may not know of the suppression, or of the resolve. */
     /* An incident without a step or an answer has nothing to protect. A step may lack its page. */
     return max_i64(w->named_at, w->acknowledged_at) >= w->opened_at || other_reading(w);
 }
@@ -613,6 +615,7 @@ void follow_bystanders(struct watch *w)
         return;
     if (released != 0) {
         fire_again(w, w->posts[__builtin_ctz(released)]);
+        continue_on_standby(w);
     } else if (w->now - w->resolved_at > REOPEN_WINDOW_S + EARLY_S) {
         w->cause = w->posts[__builtin_ctz(alerts)];
         open_incident(w, w->cause);
@@ -624,7 +627,7 @@ void follow_bystanders(struct watch *w)
 static void post(struct watch *w, const struct event *e)
 {
     unsigned changed = e->alerts & (e->verb == FIRE ? ~w->firing : w->firing);
-    bool is_accepted = e->response == ACCEPTED, leaves_suppressed;
+    bool is_accepted = e->response == ACCEPTED, leaves_suppressed, opens;
 
     if (e->response == NO_RESPONSE && changed != 0 && other_reading(w))
         is_accepted = true;
@@ -654,18 +657,16 @@ static void post(struct watch *w, const struct event *e)
     (e->verb == FIRE ? end_gap : begin_gap)(w, __builtin_ctz(changed));
     if (e->verb == FIRE && (w->dismissed & changed))
         return;
-    if (e->verb == FIRE && joins_as_bystander(w, changed)) {
-        w->bystanders |= changed;
-    } else if (e->verb == FIRE && w->opened_at > 0 &&
-               (!w->is_open ||
-                (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
+    opens = e->verb == FIRE && !joins_as_bystander(w, changed);
+    if (opens && w->opened_at > 0 &&
+        (!w->is_open || (is_reopening_hidden(w, w->firing & ~changed) && other_reading(w)))) {
         fire_again(w, e);
-    } else if (e->verb == FIRE && !w->is_open) {
+    } else if (opens && !w->is_open) {
         w->cause = e;
         open_incident(w, e);
     } else if (leaves_suppressed || (w->is_open && (w->firing & ~w->dismissed) == 0)) {
         resolve(w, e);
-    } else if (e->verb == FIRE && w->ack != NULL && !w->is_snoozed &&
+    } else if (opens && w->ack != NULL && !w->is_snoozed &&
                !(w->paths->at[w->now].connected &
                  w->paths->at[min_i64(w->now + 2 * SLACK_S, RUN_MAX_S)].connected &
                  sites_of(w->firing & ~changed)) &&
