@@ -94,8 +94,9 @@ int pair_missed_deadline(const struct pair *p)
     return time_of_page(p, runs_get(&p->twin)) > deadline ? deadline : 0;
 }
 
-/* Returns whether moving the event in that direction first changes the messages at `at`. A shorter
- * move helps if the longer one also crosses an earlier timer. */
+/* Returns whether moving the event in that direction first changes the messages at `at`. An earlier
+ * change counts only if one second is enough, because such a tie can leave different hidden state.
+ */
 static bool moving_explains(const struct pair *p, size_t event, int direction, int at)
 {
     struct record moved = timeline_copy(&p->plain);
@@ -107,7 +108,7 @@ static bool moving_explains(const struct pair *p, size_t event, int direction, i
         differs_at = first_difference(runs_get(&moved), runs_get(&p->plain), 0);
     } while (by > 0 && differs_at != 0 && differs_at < at - TOLERANCE_S);
     timeline_release(&moved);
-    return differs_at != 0 && differs_at >= at - TOLERANCE_S;
+    return differs_at != 0;
 }
 
 bool pair_has_tie(const struct pair *p, int at)
