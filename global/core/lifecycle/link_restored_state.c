@@ -1,6 +1,8 @@
 #include "global/core/lifecycle/link_restored_state.h"
 
+#include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/gaps.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -60,7 +62,43 @@ static void restore_activity(const struct global *g, struct incident *i)
         gaps_close(i, i->resolved_mono_ms);
     i->refired_mono_ms =
         i->ends.at_wall_ms > 0 ? past_wall_to_mono(g, i->ends.at_wall_ms) : node_now(g).mono_ms;
-    i->unnamed_since_mono_ms = i->system == NULL && !i->resolved ? node_now(g).mono_ms : 0;
+}
+
+/* M2: an answer begins the wait of the firings that it leaves out, without a write of their rows.
+ * The review of the coverage then clears the time of all other firings. */
+static void restore_uncovered_waits(const struct global *g, struct incident *i)
+{
+    int64_t answered_ms = TIME_NEVER;
+    struct member *m;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked)
+            answered_ms = min_i64(answered_ms, a->at_mono_ms);
+    }
+    if (answered_ms == TIME_NEVER)
+        return;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        struct member_firing *f = &m->firing;
+        int64_t since_ms = max_i64(answered_ms, f->began_mono_ms);
+
+        if (m->suppression.ended_wall_ms != 0)
+            since_ms = max_i64(since_ms, past_wall_to_mono(g, m->suppression.ended_wall_ms));
+        f->uncovered_mono_ms = max_i64(f->uncovered_mono_ms, since_ms);
+    }
+}
+
+/* The next review clears the time if every firing has been named. */
+static void restore_unnamed_wait(const struct global *g, struct incident *i)
+{
+    const struct member *m;
+
+    if (i->system != NULL || i->resolved)
+        return;
+    i->unnamed_since_mono_ms = node_now(g).mono_ms;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (m->firing.unnamed_mono_ms != 0 && named_awaits_page(g, i, m))
+            i->unnamed_since_mono_ms = min_i64(i->unnamed_since_mono_ms, m->firing.unnamed_mono_ms);
+    }
 }
 
 /* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
@@ -83,6 +121,7 @@ void incident_start(struct global *g, struct out *out)
         if (i->owner.lap > 0)
             owner_apply_silences(g, i);
         restore_standings(g, i, out);
+        restore_uncovered_waits(g, i);
         lifecycle_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
         incident_adopt_step(g, i);
@@ -90,6 +129,7 @@ void incident_start(struct global *g, struct out *out)
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
         restore_activity(g, i);
+        restore_unnamed_wait(g, i);
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
