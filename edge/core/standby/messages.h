@@ -13,9 +13,11 @@
 
 struct edge;
 struct edge_config;
+struct json_object;
 struct out;
 struct standby_config;
 struct standby_incident;
+struct standby_sent_page;
 
 struct standby_message_ref {
     struct str recipient; /* The user, or the receiver if it belongs to no user. */
@@ -40,6 +42,24 @@ bool standby_message_has_ended(const struct edge *e, const struct standby_incide
 /* Returns false if the message named an unanswered firing, which may be in a gap. */
 bool standby_message_is_answered(const struct edge *e, const struct standby_incident *i,
                                  const struct message_fact *m);
+
+/* Updates i->only_unnamed. If all pages of a run are about alerts that are gone, the first step
+ * gets an extra page for the remaining alerts (M2). */
+void standby_unnamed_review(const struct edge *e, struct standby_incident *i, struct now now);
+/* The edges share the spacing of these pages through the incident's record. */
+void standby_spacing_write(struct json_writer *w, const struct standby_incident *i);
+/* Returns whether the record has an extra page that this edge did not know. */
+bool standby_spacing_merge(struct standby_incident *i, const struct json_view *record,
+                           struct now now);
+
+/* The log of pages that this edge has sent for a standby incident. Users see it in the incident's
+ * timeline, at this edge and later at the global nodes. The log is not sent to peers, because they
+ * do not need it for paging and a record should fit in one packet. */
+#define STANDBY_PAGE_LOG_MAX 40 /* Maximum number of logged pages per incident. */
+
+void standby_page_log_add(struct standby_incident *i, const struct standby_sent_page *p);
+void standby_page_log_write(struct json_writer *w, const struct standby_incident *i);
+void standby_page_log_restore(struct standby_incident *i, struct json_object *record);
 
 /* Returns the user that standby.steps names as the only reader of the receiver, or "" if it names
  * no user. */

@@ -12,7 +12,6 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/messages.h"
-#include "edge/core/standby/page_log.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"

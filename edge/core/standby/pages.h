@@ -19,7 +19,7 @@ extern const struct outbox_kind standby_page_kind;
 /* Queues one page for each integration of each receiver in the incident's last step. */
 void standby_page_all(struct edge *e, struct standby_incident *i, const char *duplicate_cause,
                       struct now now, struct out *out);
-/* Queues the pages of the first step again, without moving the run (unnamed_firings.h). */
+/* Queues the pages of the first step again, without moving the run (messages.h). */
 void standby_page_first_step(struct edge *e, struct standby_incident *i,
                              const char *duplicate_cause, struct now now, struct out *out);
 enum standby_pages {

@@ -10,9 +10,9 @@
 #include "edge/core/standby/answers.h"
 #include "edge/core/standby/decision.h"
 #include "edge/core/standby/followups.h"
+#include "edge/core/standby/messages.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/standby_internal.h"
-#include "edge/core/standby/unnamed_firings.h"
 #include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink.h"
 

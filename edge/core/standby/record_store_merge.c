@@ -5,11 +5,10 @@
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/answers.h"
 #include "edge/core/standby/followups.h"
-#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/messages.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/standby_internal.h"
-#include "edge/core/standby/unnamed_firings.h"
 
 #include <limits.h>
 #include <stdlib.h>

@@ -16,7 +16,7 @@
 #include "edge/core/standby/firings.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
-#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/messages.h"
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/site_key_and_settings.h"
 
@@ -123,7 +123,7 @@ struct standby_incident {
     int64_t began_mono_ms;   /* When the current step began, or was taken over. */
     int64_t restart_mono_ms; /* When the answers last ended. */
     int64_t wake_mono_ms;
-    struct only_unnamed only_unnamed; /* See unnamed_firings.h. */
+    struct only_unnamed only_unnamed; /* See messages.h. */
 
     /* The latest step and answer in their replicated form (record_store_merge.h). */
     struct standby_record r;
