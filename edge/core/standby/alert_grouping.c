@@ -261,7 +261,7 @@ static enum standby_standing review_standing(const struct review *v, struct stan
     f = standby_firing_find(i, c->row->fp);
     if (f != NULL && f->bystander && !f->ended)
         standby_ack_review_firing(v->e, i, f, c->alert, v->now);
-    return standby_suppressed_standing(i, f, c->global.ack != NULL);
+    return standby_suppressed_standing(i, f, c->row, c->global.ack != NULL);
 }
 
 /* M9: the global tier does not know that the incident has resolved over the suppressed alert, which

@@ -10,6 +10,7 @@ bool standby_row_is_suppressed(const struct spool_row *row)
 
 enum standby_standing standby_suppressed_standing(const struct standby_incident *i,
                                                   const struct standby_firing *f,
+                                                  const struct spool_row *row,
                                                   bool has_global_answer)
 {
     /* The answer shows that the incident was about this alert before standby began. */
@@ -18,7 +19,10 @@ enum standby_standing standby_suppressed_standing(const struct standby_incident 
     /* A user has answered an incident that has only suppressed alerts. */
     if (f->covered && i->shows_bystanders)
         return STANDBY_SUPPRESSED;
-    if (f->ended || f->bystander || i->resolved_mono_ms != 0)
+    if (f->ended || f->bystander)
+        return STANDBY_BYSTANDER;
+    /* M1: the firing continues unless the resolved notification was due in its gap. */
+    if (i->resolved_mono_ms != 0 && row->first_seen_mono_ms >= i->ends_mono_ms)
         return STANDBY_BYSTANDER;
     return STANDBY_SUPPRESSED;
 }

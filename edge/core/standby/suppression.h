@@ -19,6 +19,7 @@ bool standby_row_is_suppressed(const struct spool_row *row);
 /* Returns the standing of a firing alert that is suppressed. `f` is its entry, or NULL. */
 enum standby_standing standby_suppressed_standing(const struct standby_incident *i,
                                                   const struct standby_firing *f,
+                                                  const struct spool_row *row,
                                                   bool has_global_answer);
 void standby_set_standing(struct standby_incident *i, struct standby_firing *f,
                           enum standby_standing standing, struct now now);

@@ -125,6 +125,22 @@ static void an_answer_to_a_silenced_host_ends_with_the_incident(void **state UNU
     }
 }
 
+static void a_paged_and_silenced_host_outlasts_only_a_short_gap(void **state UNUSED)
+{
+    for (int is_short = 0; is_short <= 1; is_short++) {
+        char key[KEY_MAX];
+        struct world w;
+
+        page_first_host(&w, key);
+        act(&w, "ack", "");
+        silence(&w, "a", 2 * MS_PER_MIN);
+        flap(&w, HOST("a"), (is_short ? 6 : 20) * MS_PER_S);
+        assert_followups(&w, MS_PER_MIN, is_short ? "" : "sms@0:resolved ");
+        assert_paged(&w, 2 * MS_PER_MIN, is_short ? "" : "sms@0 ");
+        teardown(&w);
+    }
+}
+
 static void only_an_answer_by_id_covers_a_silenced_incident(void **state UNUSED)
 {
     for (int by_id = 0; by_id <= 1; by_id++) {
@@ -191,6 +207,7 @@ int main(void)
         cmocka_unit_test(an_answer_to_200_alerts_leaves_out_a_silenced_host),
         cmocka_unit_test(each_outage_pages_and_resolves_beside_silenced_hosts),
         cmocka_unit_test(an_answer_to_a_silenced_host_ends_with_the_incident),
+        cmocka_unit_test(a_paged_and_silenced_host_outlasts_only_a_short_gap),
         cmocka_unit_test(only_an_answer_by_id_covers_a_silenced_incident),
         cmocka_unit_test(a_global_answer_does_not_cover_the_host_that_it_left_out),
     };
