@@ -111,6 +111,29 @@ static bool moving_explains(const struct pair *p, size_t event, int direction, i
     return differs_at != 0;
 }
 
+/* Hosts that recover together arrive in any order, and the first can release an overdue timer. */
+static bool order_explains(const struct pair *p, size_t event, int at)
+{
+    const struct event *e = &p->plain.events.v[event];
+    bool explains = false;
+
+    if (__builtin_popcount(e->alerts) < 2 || abs(e->t - at) > TOLERANCE_S)
+        return false;
+    EACH_IN (e->alerts, alert) {
+        struct record moved = timeline_copy(&p->plain);
+        struct event last = *e;
+
+        last.t++;
+        last.alerts = ONE(alert);
+        moved.events.v[event].alerts &= ~last.alerts;
+        story_insert(&moved, last);
+        moved.end = (int)min_i64(moved.end, at + TOLERANCE_S + UNCOMPARED_END_S);
+        explains |= first_difference(runs_get(&moved), runs_get(&p->plain), 0) != 0;
+        timeline_release(&moved);
+    }
+    return explains;
+}
+
 bool pair_has_tie(const struct pair *p, int at)
 {
     for (size_t i = p->plain.events.n; i-- > 0;) {
@@ -118,7 +141,8 @@ bool pair_has_tie(const struct pair *p, int at)
 
         if (t < STORY_BEGINS_S || t > at + TOLERANCE_S)
             continue;
-        if (moving_explains(p, i, -1, at) || moving_explains(p, i, 1, at))
+        if (moving_explains(p, i, -1, at) || moving_explains(p, i, 1, at) ||
+            order_explains(p, i, at))
             return true;
     }
     return false;
