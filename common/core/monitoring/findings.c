@@ -9,9 +9,9 @@
 #define EXPORT_LAG_WARNING_MS (5 * MS_PER_MIN)
 
 static const char *const check_names[CHECKS] = {
-    "nodes",         "edges",   "senders",      "versions", "duty",   "standby",
-    "configuration", "secrets", "certificates", "storage",  "clocks", "silences",
-    "oncall",        "users",   "receivers",    "probe"};
+    "nodes",         "edges",   "senders",      "versions",  "duty",   "standby",
+    "configuration", "secrets", "certificates", "storage",   "clocks", "silences",
+    "oncall",        "paths",   "users",        "receivers", "probe"};
 static const char *const state_names[CHECK_STATES] = {"ok", "unknown", "warning", "critical"};
 
 const char *check_name(enum check c)
@@ -195,19 +195,21 @@ void findings_add_health(struct findings *f, const char *node, const struct engi
 }
 
 void findings_add_outage(struct findings *f, const char *node, const char *option,
-                         const struct outage *o, bool pages, int64_t mono_ms)
+                         const struct outage *o, size_t others, bool pages, int64_t mono_ms)
 {
     if (mono_ms - o->last_mono_ms < MS_PER_DAY)
-        findings_add(f, CHECK_RECEIVERS,
-                     pages && mono_ms - o->last_mono_ms < MS_PER_H ? CHECK_CRITICAL : CHECK_WARNING,
-                     arena_fmt(f->arena,
-                               "Fix the receiver, and then send it a test notification: tocsinctl "
-                               "receivers retest %s %s",
-                               findings_shell_word(f->arena, o->entry), option)
-                         .p,
-                     "The last delivery from %s to " STR_FMT " failed %s ago: %s", node,
-                     STR_ARG(o->entry), findings_duration(f->arena, mono_ms - o->last_mono_ms),
-                     o->error);
+        findings_add(
+            f, CHECK_RECEIVERS,
+            pages && mono_ms - o->last_mono_ms < MS_PER_H ? CHECK_CRITICAL : CHECK_WARNING,
+            arena_fmt(f->arena,
+                      "Fix the receiver, and then send it a test notification: tocsinctl "
+                      "receivers retest %s %s",
+                      findings_shell_word(f->arena, o->entry), option)
+                .p,
+            "The last delivery from %s to " STR_FMT "%s failed %s ago: %s", node, STR_ARG(o->entry),
+            others > 0 ? arena_fmt(f->arena, " and %zu more with the same credentials", others).p
+                       : "",
+            findings_duration(f->arena, mono_ms - o->last_mono_ms), o->error);
 }
 
 void findings_try_page(struct findings *f, enum check check, const char *node,

@@ -31,6 +31,7 @@ enum check {
     CHECK_CLOCKS,
     CHECK_SILENCES,
     CHECK_ONCALL,
+    CHECK_PATHS,
     CHECK_USERS,
     CHECK_RECEIVERS,
     CHECK_PROBE,
@@ -71,9 +72,10 @@ void findings_read(struct findings *f, const struct json_view *o);
 void findings_add_health(struct findings *f, const char *node, const struct engine_health *h,
                          int64_t wall_ms, struct json_writer *w);
 /* Adds a receiver whose last delivery failed, unless that was more than a day ago. If the receiver
- * `pages`, the finding is critical for the first hour. `option` selects the node in tocsinctl. */
+ * `pages`, the finding is critical for the first hour. `option` selects the node in tocsinctl.
+ * `others` is the number of other recipients with the same problem. */
 void findings_add_outage(struct findings *f, const char *node, const char *option,
-                         const struct outage *o, bool pages, int64_t mono_ms);
+                         const struct outage *o, size_t others, bool pages, int64_t mono_ms);
 /* Builds a page for the receiver with the outbox's templates and secrets, and adds any error. The
  * page is not sent. `user` is NULL for a shared receiver. */
 void findings_try_page(struct findings *f, enum check check, const char *node,

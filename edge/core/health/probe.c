@@ -29,7 +29,7 @@ static void check_outages(const struct edge *e, const char *node, const struct o
     for (const struct outage *o = all->all; o != NULL; o = o->hh.next) {
         if (entry_integration(o->entry, edge_config_find_receiver(
                                             edge_config(e), entry_recipient(o->entry))) != NULL)
-            findings_add_outage(f, node, option, o, pages, now.mono_ms);
+            findings_add_outage(f, node, option, o, 0, pages, now.mono_ms);
     }
 }
 

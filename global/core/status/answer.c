@@ -119,9 +119,9 @@ static bool needs_current_release(enum check c)
 static enum check_state write_checks(struct answer *t)
 {
     static const char *const titles[CHECKS] = {
-        "Global nodes",  "Edges",        "Senders",      "Versions", "Paging duty", "Standby",
-        "Configuration", "Secret files", "Certificates", "Storage",  "Clocks",      "Silences",
-        "On call",       "Edge users",   "Receivers",    "Probe"};
+        "Global nodes",  "Edges",        "Senders",      "Versions",  "Paging duty", "Standby",
+        "Configuration", "Secret files", "Certificates", "Storage",   "Clocks",      "Silences",
+        "On call",       "Team paths",   "Edge users",   "Receivers", "Probe"};
     enum check_state worst = CHECK_OK;
 
     json_key_array(&t->w, "checks");
@@ -165,6 +165,7 @@ struct str status_answer(const struct global *g, const struct status_reports *re
                                      [CHECK_CONFIGURATION] = STR("the same on all nodes"),
                                      [CHECK_STORAGE] = STR("writable, with enough free space"),
                                      [CHECK_CLOCKS] = STR("all agree"),
+                                     [CHECK_PATHS] = STR("not checked"),
                                      [CHECK_USERS] = STR("all known to the global tier"),
                                      [CHECK_RECEIVERS] = STR("no failed deliveries")}};
     enum check_state state;

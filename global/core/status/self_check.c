@@ -290,7 +290,7 @@ static void check_receivers(const struct global *g, struct findings *f, struct j
     for (const struct outage *o = outages->all; o != NULL; o = o->hh.next) {
         if (entry_integration(o->entry, target_receiver(c, entry_recipient(o->entry), NULL)) !=
             NULL)
-            findings_add_outage(f, own_name(g, f->arena), option, o, true, node_now(g).mono_ms);
+            findings_add_outage(f, own_name(g, f->arena), option, o, 0, true, node_now(g).mono_ms);
     }
     for (size_t i = 0; i < c->receivers.n; i++) {
         if (c->receivers.by_name[i]->n > 0)
