@@ -4,6 +4,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
+#include "global/core/lifecycle/generations.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
@@ -107,8 +108,10 @@ bool suppressed_stays_aside(const struct global *g, const struct incident *i,
 {
     if (!standing_is_suppressed(m) || !has_concerned_anyone(i) || has_older_peer(g))
         return false;
+    if (m->incident != i || member_is_bystander(m))
+        return true;
     /* M1: a firing that the incident is about outlasts a short gap, with its answer or request. */
-    return m->incident != i || member_is_bystander(m) || !incident_is_in_gap(g, i);
+    return !incident_is_in_gap(g, i) && gap_ends_firings(g, i, generation_gap_ms(g, i, m));
 }
 
 bool suppressed_were_alone(const struct incident *i)
