@@ -224,8 +224,9 @@ static bool outlived_answers_begin_run(const struct decide_input *in)
         return true;
     if (!in->run_has_finished)
         return false;
-    return in->step_began_ms < in->firings.reopened_ms ||
-           ack_list_covers_unsuppressed(&in->facts->acks);
+    if (ack_list_covers_unsuppressed(&in->facts->acks))
+        return true;
+    return in->step_began_ms < in->firings.reopened_ms && answers_precede_end(&in->facts->shared);
 }
 
 void rule_end_outlived_answers(const struct decide_input *in, struct new_facts *ret)
