@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
+#include "global/core/firings/ends.h"
 #include "global/core/firings/named_firings.h"
 #include "global/core/firings/run_firings.h"
 #include "global/core/incident/ack_list.h"
@@ -187,6 +188,9 @@ static bool end_expired_answers(struct global *g, struct incident *i, struct out
 {
     struct new_facts facts CLEARED_FACTS = {.n = 0};
 
+    /* I4: an answer on standby may have been for the report that has ended the gap. */
+    if (acks_need_renewal(i) && node_events(g)->standby_acknowledge(g, i, out))
+        return true;
     if (incident_has_ack(i))
         facts = decide_facts(DECISION_INPUT(g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP);
     return incident_record(g, i, &facts, out);
