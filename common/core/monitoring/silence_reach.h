@@ -7,6 +7,9 @@
 #define MAINTENANCE_WINDOW_MS (12 * MS_PER_H)
 /* A silence of more than this length is reported unless it names the alerts that it mutes. */
 #define LONG_SILENCE_MS (7 * MS_PER_DAY)
+#define LONG_SILENCE_WARNING \
+    "this silence stops pages for alerts of every name for more than 7 days; shorten it, or add " \
+    "a matcher for alertname"
 
 bool silence_outlasts(const struct silence *s, int64_t ms);
 /* Returns the labels with an alert name that a silence matches only if it matches any name. */

@@ -13,6 +13,7 @@
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/api/routes.h"
 #include "edge/core/cluster/silence_nflog_sync.h"
+#include "edge/core/health/probe_silences.h"
 #include "edge/core/node/node.h"
 
 /* Estimates the write queue space for one change, which writes the silence and possibly the silence
@@ -243,7 +244,7 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
     struct silence_change change;
     struct api_error error;
     struct silence s;
-    struct str by;
+    struct str by, warning;
     const char *problem;
     struct err err;
     int rc;
@@ -284,11 +285,10 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
         await_store(e, change.silence->id, out);
     log_change(e, &change, out);
     edge_events_silence(e, &change);
-    reply_when_stored(e, r,
-                      api_silence_created_json(change.silence->id,
-                                               matchers_contradiction(&change.silence->sets[0], a),
-                                               a),
-                      out);
+    warning = matchers_contradiction(&change.silence->sets[0], a);
+    if (warning.n == 0)
+        warning = probe_silence_warning(e, change.silence, a);
+    reply_when_stored(e, r, api_silence_created_json(change.silence->id, warning, a), out);
 }
 
 static void delete_silence(struct edge *e, const struct engine_request *r, struct str id,

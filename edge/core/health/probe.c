@@ -8,6 +8,7 @@
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/first_alert.h"
 #include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/health/probe_paths.h"
 #include "edge/core/health/probe_silences.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -106,17 +107,10 @@ static void check_standby(const struct edge *e, const char *node, struct now now
 static void check_labels(struct edge *e, const char *node, struct now now, struct findings *f)
 {
     const struct federation_config *c = edge_config(e)->federation;
-    /* With its usual name, the probe would count as an alarm, which ignores the routes. */
     bool tests_routes = c->forward_receivers.n > 0;
-    const struct label defaults[] = {
-        {STR_INIT("alertname"), str_from(tests_routes ? "Probe" : "TocsinProbe")},
-        {STR_INIT("severity"), STR_INIT("critical")}};
-    struct labels labels = {defaults, ARRAY_SIZE(defaults)};
-    bool is_forwarded;
+    struct labels labels = probe_labels(e, f->arena);
+    bool is_forwarded = edge_forwards(e, labels);
 
-    LABELS_EACH (&c->probe_labels, it)
-        labels = labels_with(f->arena, labels, it->name, it->value);
-    is_forwarded = edge_forwards(e, labels);
     if (!is_forwarded && tests_routes && c->probe_labels.n == 0)
         findings_add(f, CHECK_PROBE, CHECK_UNKNOWN,
                      "Set forward.probe_labels in its federation file to the labels of a typical "
@@ -135,7 +129,7 @@ static void check_labels(struct edge *e, const char *node, struct now now, struc
     probe_check_silences(e, node, labels, now, f);
 }
 
-static struct str report(struct edge *e, struct now now, struct arena *a)
+static struct str report(struct edge *e, struct str request, struct now now, struct arena *a)
 {
     const char *node =
         arena_fmt(a, "edge " STR_FMT "/" STR_FMT, STR_ARG(edge_config(e)->federation->site),
@@ -163,6 +157,7 @@ static struct str report(struct edge *e, struct now now, struct arena *a)
     check_standby(e, node, now, &f, w);
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
     check_labels(e, node, now, &f);
+    probe_write_paths(e, request, now, w);
     edge_monitors_findings(e, &f);
     findings_write(w, &f);
     VEC_CLEAR(&f);
@@ -172,7 +167,8 @@ static struct str report(struct edge *e, struct now now, struct arena *a)
 int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, struct out *out)
 {
     struct spool *spool = uplink_spool(edge_uplink(e));
-    bool wanted = uplink_take_probe_request(edge_uplink(e));
+    struct str request = uplink_take_probe_request(edge_uplink(e), out_arena(out));
+    bool wanted = request.n > 0;
 
     if (!wanted && now.mono_ms < ends_mono_ms)
         return ends_mono_ms;
@@ -183,7 +179,7 @@ int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, str
                        &(struct spool_change){.kind = SPOOL_PROBE,
                                               .fp = PROBE_FP,
                                               .reason = "probe",
-                                              .report = report(e, now, out_arena(out))},
+                                              .report = report(e, request, now, out_arena(out))},
                        now, out);
     return now.mono_ms + PROBE_LIFETIME_MS;
 }

@@ -8,6 +8,50 @@
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
 
+struct labels probe_labels(const struct edge *e, struct arena *a)
+{
+    const struct federation_config *c = edge_config(e)->federation;
+    struct labels l = labels_with(a, (struct labels){0}, STR("severity"), STR("critical"));
+
+    /* With its usual name, the probe would count as an alarm, which ignores the routes. */
+    l = labels_with(a, l, STR("alertname"),
+                    str_from(c->forward_receivers.n > 0 ? "Probe" : "TocsinProbe"));
+    LABELS_EACH (&c->probe_labels, it)
+        l = labels_with(a, l, it->name, it->value);
+    return l;
+}
+
+struct str probe_expire_command(const struct edge *e, const struct silence *s, struct arena *a)
+{
+    return arena_fmt(a, "tocsinctl silence expire %s --alertmanager.url=%s",
+                     findings_shell_word(a, s->id),
+                     findings_shell_word(a, edge_options(e)->external_url));
+}
+
+/* Returns the labels that all pages are assumed to have. With forward.receivers, the probe's other
+ * labels select only one of the routes, such as that of one team. */
+static struct labels common_labels(const struct edge *e, struct labels probe, struct arena *a)
+{
+    if (edge_config(e)->federation->forward_receivers.n > 0)
+        probe =
+            labels_with(a, (struct labels){0}, STR("severity"), labels_get(probe, STR("severity")));
+    return labels_of_any_alert(probe, a);
+}
+
+struct str probe_silence_warning(const struct edge *e, const struct silence *s, struct arena *a)
+{
+    struct labels common;
+
+    if (!edge_is_federated(e))
+        return STR_EMPTY;
+    common = common_labels(e, probe_labels(e, a), a);
+    if (silence_matches(s, common))
+        return STR("this silence probably stops all pages from this site");
+    if (silence_outlasts(s, LONG_SILENCE_MS) && silence_may_match(s, common))
+        return STR(LONG_SILENCE_WARNING);
+    return STR_EMPTY;
+}
+
 /* A heartbeat such as Watchdog has the external labels of its Prometheus server, which all other
  * alerts from that server have too. Returns those labels together with the probe's. */
 static struct labels sender_labels(const struct edge *e, const struct monitor_rule *r,
@@ -24,11 +68,8 @@ static void add_finding(const struct edge *e, const struct silence *s, const cha
                         const char *muted, struct now now, struct findings *f)
 {
     findings_add(f, CHECK_SILENCES, CHECK_WARNING,
-                 arena_fmt(f->arena,
-                           "Unless the silence is intended, run: tocsinctl silence expire %s "
-                           "--alertmanager.url=%s",
-                           findings_shell_word(f->arena, s->id),
-                           findings_shell_word(f->arena, edge_options(e)->external_url))
+                 arena_fmt(f->arena, "Unless the silence is intended, run: %s",
+                           probe_expire_command(e, s, f->arena).p)
                      .p,
                  "A silence %s mutes %s %s.", place, muted, silence_description(s, now, f->arena));
 }
@@ -39,7 +80,7 @@ void probe_check_silences(const struct edge *e, const char *node, struct labels 
     const struct monitor_rules *rules = &edge_config(e)->watch.heartbeats;
     const char *site =
         arena_fmt(f->arena, "at site " STR_FMT, STR_ARG(edge_config(e)->federation->site)).p;
-    struct labels any = labels_of_any_alert(probe, f->arena);
+    struct labels any = common_labels(e, probe, f->arena);
     struct labels *senders = ARENA_ARRAY(f->arena, struct labels, rules->n);
     const struct silence *const *v = NULL;
     size_t n = silence_set_query(edge_silence_set(e),

@@ -7,6 +7,13 @@
 
 struct edge;
 struct findings;
+struct silence;
+
+/* Returns the labels of a typical alert that must page. */
+struct labels probe_labels(const struct edge *e, struct arena *a);
+struct str probe_expire_command(const struct edge *e, const struct silence *s, struct arena *a);
+/* Returns a warning for the author of a broad silence, or "". */
+struct str probe_silence_warning(const struct edge *e, const struct silence *s, struct arena *a);
 
 /* `probe` has the labels of a typical alert that must page. */
 void probe_check_silences(const struct edge *e, const char *node, struct labels probe,

@@ -134,7 +134,8 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     moved = epoch != n->poll_epoch || upto != n->poll_since;
     if (JSON_GET(o, NULL, INTO_HEX("probe", &probe)) == 0 && probe != 0 && probe != n->probe) {
         n->probe = probe;
-        u->probe_wanted = true;
+        free(u->probe_request);
+        u->probe_request = xstrndup(d->body.p, d->body.n);
     } else if (!moved && now.mono_ms - sent->sent_ms < POLL_PAUSE_MS) {
         c->next_ms = now.mono_ms + POLL_PAUSE_MS;
     }

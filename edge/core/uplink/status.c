@@ -126,12 +126,16 @@ void uplink_status(const struct uplink *u, struct arena *a, struct api_status *r
     ret->uplinks_n = u->nodes_n;
 }
 
-bool uplink_take_probe_request(struct uplink *u)
+struct str uplink_take_probe_request(struct uplink *u, struct arena *a)
 {
-    bool wanted = u->probe_wanted;
+    struct str request;
 
-    u->probe_wanted = false;
-    return wanted;
+    if (u->probe_request == NULL)
+        return STR_EMPTY;
+    request = arena_str(a, str_from(u->probe_request));
+    free(u->probe_request);
+    u->probe_request = NULL;
+    return request;
 }
 
 void uplink_write_probes(const struct uplink *u, struct json_writer *w)

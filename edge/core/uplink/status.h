@@ -27,8 +27,8 @@ bool uplink_is_reachable(const struct uplink *u);
 struct str uplink_errors(const struct uplink *u, struct arena *a);
 void uplink_status(const struct uplink *u, struct arena *a, struct api_status *ret);
 
-/* Returns true once after a global node has asked for a probe. */
-bool uplink_take_probe_request(struct uplink *u);
+/* Returns a global node's request for a probe once, and otherwise "". */
+struct str uplink_take_probe_request(struct uplink *u, struct arena *a);
 /* Writes "probes" and "errors", which map a global node to the ID of its last probe and to the
  * error in reaching it. */
 void uplink_write_probes(const struct uplink *u, struct json_writer *w);

@@ -49,6 +49,7 @@ void uplink_free(struct uplink *u)
     spool_free(u->spool);
     edge_mirrors_free(u->mirrors);
     VEC_CLEAR(&u->overruled);
+    free(u->probe_request);
     free(u);
 }
 

@@ -197,8 +197,8 @@ struct uplink {
     bool clean_start;  /* The previous run shut down cleanly, and its database is complete. */
     bool lacks_alerts; /* The database had not settled since it was created or lost rows. */
     bool sent_settled;
-    bool probe_wanted;
-    bool duty_known; /* the database has a record of the last paging duty grant */
+    char *probe_request; /* The response that has asked for a probe, or NULL. */
+    bool duty_known;     /* the database has a record of the last paging duty grant */
     char granted[IDENTITY_NAME_MAX + 1]; /* the node named in that record */
     char recorded_holder[IDENTITY_NAME_MAX +
                          1]; /* the duty holder that was last written to the ledger */

@@ -1,6 +1,10 @@
 #include "global/core/api/silence_warnings.h"
 
+#include "common/core/monitoring/silence_reach.h"
+#include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
+#include "global/core/node/node.h"
+#include "global/core/silences/silence_teams.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -111,7 +115,7 @@ static struct str unreachable_site_warning(const struct global *g, const struct 
     return STR_EMPTY;
 }
 
-struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a)
+static struct str matcher_warning(const struct global *g, const struct silence *s, struct arena *a)
 {
     const struct matchers *m = &s->sets[0];
 
@@ -123,4 +127,33 @@ struct str silence_match_warning(const struct global *g, const struct silence *s
             return warning;
     }
     return unreachable_site_warning(g, m, a);
+}
+
+/* ---- Broad silences ---- */
+
+static struct str breadth_warning(const struct global *g, const struct silence *s,
+                                  struct str severity, struct arena *a)
+{
+    const struct label pair = {STR_INIT("severity"), severity};
+    struct labels any = labels_of_any_alert((struct labels){&pair, 1}, a);
+
+    if (silence_matches(s, any) && silence_covers_team(node_config(g), s, node_config(g)->root))
+        return arena_fmt(
+            a, "this silence stops the pages for all alerts with severity=\"" STR_FMT "\"",
+            STR_ARG(severity));
+    if (silence_outlasts(s, LONG_SILENCE_MS) && silence_may_match(s, any))
+        return STR(LONG_SILENCE_WARNING);
+    return STR_EMPTY;
+}
+
+struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a)
+{
+    struct str warning = matcher_warning(g, s, a);
+    /* Only the edges know which severities page, so the two usual ones are assumed. */
+    struct str breadth = breadth_warning(g, s, STR("critical"), a);
+
+    if (breadth.n == 0)
+        breadth = breadth_warning(g, s, STR("page"), a);
+    return arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(warning),
+                     warning.n > 0 && breadth.n > 0 ? "; " : "", STR_ARG(breadth));
 }

@@ -4,6 +4,7 @@
 #include "common/core/api/response.h"
 #include "common/core/engine/deferred_replies.h"
 #include "global/core/federation/federation_internal.h"
+#include "global/core/federation/probe_teams.h"
 #include "global/core/incident/partial_mirrors.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/node/node.h"
@@ -129,6 +130,7 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     json_put_flag(w, "released", node_context(g)->handed_over);
     if (s->probe_request != 0) {
         JSON_PUT(w, KV_HEX("probe", s->probe_request));
+        probe_teams_write(g, s, w, out_arena(out));
         s->probe_request = 0;
         s->probe_asked_mono_ms = node_now(g).mono_ms;
     }

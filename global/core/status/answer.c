@@ -107,7 +107,7 @@ static void check_agreement(struct answer *t)
 static bool needs_all(enum check c)
 {
     return c != CHECK_NODES && c != CHECK_EDGES && c != CHECK_DUTY && c != CHECK_ONCALL &&
-           c != CHECK_PROBE;
+           c != CHECK_PATHS && c != CHECK_PROBE;
 }
 
 /* Returns whether an older release skips a part of the check. */
@@ -165,7 +165,6 @@ struct str status_answer(const struct global *g, const struct status_reports *re
                                      [CHECK_CONFIGURATION] = STR("the same on all nodes"),
                                      [CHECK_STORAGE] = STR("writable, with enough free space"),
                                      [CHECK_CLOCKS] = STR("all agree"),
-                                     [CHECK_PATHS] = STR("not checked"),
                                      [CHECK_USERS] = STR("all known to the global tier"),
                                      [CHECK_RECEIVERS] = STR("no failed deliveries")}};
     enum check_state state;
@@ -173,12 +172,14 @@ struct str status_answer(const struct global *g, const struct status_reports *re
 
     json_begin(&t.w, &b);
     JSON_PUT(&t.w, KV("v", 1), KV("node", node_name(g)), KV_TIME("checked_at", reports->wall_ms));
+    answer_note_severity(&t, STR("critical"));
     answer_read_edges(&t, expected);
     check_nodes(&t);
     answer_check_sites(&t);
     check_agreement(&t);
     answer_check_receivers(&t);
     answer_check_silences(&t);
+    answer_check_paths(&t);
     monitors_findings(node_modules(g)->job_heartbeats, "at the global tier", &t.f);
     answer_check_on_call(&t);
     answer_check_absences(&t);

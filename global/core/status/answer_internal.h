@@ -4,6 +4,8 @@
 #include "common/core/monitoring/findings.h"
 #include "global/core/status/answer.h"
 
+#define ANSWER_SEVERITIES_MAX 8
+
 struct answer {
     const struct global *g;
     struct arena *a;
@@ -17,6 +19,15 @@ struct answer {
         struct receiver_copy *v;
         size_t n, cap;
     } receivers;
+    struct {
+        struct edge_path *v;
+        size_t n, cap;
+        size_t edges;               /* Includes the edges that have reported no paths. */
+        const char *unchecked_site; /* The site of such an edge, or NULL. */
+    } paths;
+    bool *unreachable; /* By team index, whether a site fails to forward the team's alerts. */
+    struct str severities[ANSWER_SEVERITIES_MAX]; /* The severities that page. */
+    size_t severities_n;
     struct json_writer w;
     struct findings f;
     struct str summaries[CHECKS];
@@ -38,7 +49,13 @@ bool answer_note_receivers(struct answer *t, const char *site, struct str node,
                            const struct json_view *report);
 /* Compares the secret files of all recorded receivers, and writes the array "receivers". */
 void answer_check_receivers(struct answer *t);
+void answer_note_severity(struct answer *t, struct str severity);
 void answer_check_silences(struct answer *t);
+
+/* Call this once for each edge. `probe` may be NULL. */
+void answer_note_paths(struct answer *t, struct str site, const struct json_view *probe);
+/* Call this after answer_check_silences, so that a silence is reported only once. */
+void answer_check_paths(struct answer *t);
 
 void answer_read_edges(struct answer *t, struct str expected);
 /* Returns an edge's error in reaching the node, or "" if any edge that has reported reaches it. */
@@ -46,4 +63,5 @@ struct str answer_edges_error(const struct answer *t, struct str node);
 /* Checks the edges, paging duty and the probes, and writes the array "sites". */
 void answer_check_sites(struct answer *t);
 
+/* Call this after answer_check_paths. */
 void answer_check_on_call(struct answer *t);

@@ -53,6 +53,7 @@ void answer_check_on_call(struct answer *t)
     const struct global_config *c = node_config(t->g);
     struct gaps *by_schedule = ARENA_ARRAY(t->a, struct gaps, c->schedules_n);
     bool *checked = ARENA_ARRAY(t->a, bool, c->users_n);
+    size_t covered = 0;
 
     for (size_t i = 0; i < c->schedules_n; i++) {
         struct shift shift = on_call(t->g, &c->schedules[i]);
@@ -61,10 +62,11 @@ void answer_check_on_call(struct answer *t)
         *by_schedule[i].v = (struct gap){.until_ms = 1, .intended = shift.intended_gap};
     }
     for (size_t i = 0; i < c->teams_n; i++) {
+        size_t before = t->f.counts[CHECK_ONCALL][CHECK_CRITICAL];
+
         check_gap(t, &c->teams[i], by_schedule);
         check_contacts(t, &c->teams[i], checked);
+        covered += t->f.counts[CHECK_ONCALL][CHECK_CRITICAL] == before && !t->unreachable[i];
     }
-    t->summaries[CHECK_ONCALL] =
-        arena_fmt(t->a, "%zu of %zu teams covered",
-                  c->teams_n - t->f.counts[CHECK_ONCALL][CHECK_CRITICAL], c->teams_n);
+    t->summaries[CHECK_ONCALL] = arena_fmt(t->a, "%zu of %zu teams covered", covered, c->teams_n);
 }

@@ -60,11 +60,32 @@ static const char *find_problem(struct answer *t, const struct silence *s, struc
     return text;
 }
 
+void answer_note_severity(struct answer *t, struct str severity)
+{
+    for (size_t i = 0; i < t->severities_n; i++) {
+        if (str_eq(t->severities[i], severity))
+            return;
+    }
+    if (severity.n > 0 && t->severities_n < ANSWER_SEVERITIES_MAX)
+        t->severities[t->severities_n++] = severity;
+}
+
+/* Finds the labels of an alert that pages and that the silence may match. */
+static bool may_match_page(const struct answer *t, const struct silence *s, struct labels *ret)
+{
+    for (size_t i = 0; i < t->severities_n; i++) {
+        const struct label pair = {STR_INIT("severity"), t->severities[i]};
+
+        *ret = labels_of_any_alert((struct labels){&pair, 1}, t->a);
+        if (silence_may_match(s, *ret))
+            return true;
+    }
+    return false;
+}
+
 void answer_check_silences(struct answer *t)
 {
-    static const struct label critical = {STR_INIT("severity"), STR_INIT("critical")};
     const struct global_config *c = node_config(t->g);
-    struct labels any = labels_of_any_alert((struct labels){&critical, 1}, t->a);
     struct names in_maintenance = {BUF_EMPTY, 0};
     const struct silence *const *v = NULL;
     size_t n = silence_set_query(global_silences_set(t->g),
@@ -74,8 +95,9 @@ void answer_check_silences(struct answer *t)
     for (size_t i = 0; i < n; i++) {
         const struct silence *s = v[i];
         const char *muted = NULL;
+        struct labels any;
 
-        if (!silence_may_match(s, any))
+        if (!may_match_page(t, s, &any))
             continue;
         if (silence_matches(s, any) && silence_covers_team(c, s, c->root))
             muted = "probably all critical alerts";

@@ -179,6 +179,8 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
                      findings_duration(t->a, llabs(s->ahead_ms)),
                      s->ahead_ms > 0 ? "ahead of" : "behind", t->reports->v[s->node].name.p);
     findings_read(&t->f, s->probe);
+    answer_note_paths(t, s->site, s->probe);
+    answer_note_severity(t, json_view_text(s->probe, "severity"));
     json_open_object(&t->w);
     JSON_PUT(&t->w, KV("name", s->name), KV("state", s->contact == EDGE_DOWN ? "down" : "up"));
     answer_note_node(t, name, p->name, s->name, s->probe);

@@ -7,6 +7,7 @@
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/receiver_report.h"
+#include "common/core/monitoring/team_path.h"
 #include "global/core/config/config.h"
 #include "global/core/config/logins.h"
 #include "global/core/health/safety_net.h"
@@ -27,7 +28,8 @@
 #define FINDINGS_BYTES_MAX MIB(1)
 /* The same for the reports on their receivers. */
 #define RECEIVERS_BYTES_MAX MIB(2)
-#define REPORTED_RECEIVERS_MAX 1000 /* For one node. */
+#define ALL_PATHS_BYTES_MAX KIB(512) /* The same for the teams' paths. */
+#define REPORTED_RECEIVERS_MAX 1000  /* For one node. */
 
 struct probe {
     char stream[STREAM_UUID_MAX + 1];
@@ -41,7 +43,7 @@ struct self_check {
     struct arena *arena; /* NULL if no check is running. */
     uint64_t id;
     int64_t began_mono_ms;
-    size_t awaited, bytes, receivers_bytes;
+    size_t awaited, bytes, receivers_bytes, paths_bytes;
     struct probe *probes;
     struct probe *unstored; /* The first probe whose transaction is not committed, or NULL. */
     struct {
@@ -176,6 +178,24 @@ static void copy_receivers(struct self_check *t, const struct json_view *report,
     VEC_CLEAR(&all);
 }
 
+static void copy_paths(struct self_check *t, const struct json_view *report, struct json_writer *w,
+                       struct arena *scratch)
+{
+    const struct json_view *list = json_view_find(report, STR("paths"));
+
+    json_put_nonempty(w, "severity", wire_str_or_empty(json_view_text(report, "severity"), 64));
+    json_key_array(w, "paths");
+    JSON_VIEW_EACH (list, it) {
+        size_t before = w->out->n;
+        struct team_path p;
+
+        if (t->paths_bytes < ALL_PATHS_BYTES_MAX && team_path_read(it, scratch, &p))
+            team_path_write(w, &p);
+        t->paths_bytes += w->out->n - before;
+    }
+    json_close_array(w);
+}
+
 static struct str describe_probe(const struct global *g, const struct stream *s,
                                  const struct json_view *report, struct arena *scratch)
 {
@@ -191,7 +211,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     (void)!JSON_GET(report, NULL, INTO("version", &version), INTO("expires_ms", &expires_ms),
                     INTO("peers_missing", &peers_missing), INTO_OBJECT("errors", &errors),
                     INTO("no_alerts", &no_alerts), INTO("monitors", &monitors));
-    if (t->bytes < t->receivers_bytes + FINDINGS_BYTES_MAX) {
+    if (t->bytes < t->receivers_bytes + t->paths_bytes + FINDINGS_BYTES_MAX) {
         findings_read(&f, report);
         check_users(g, s, report, &f);
     } else {
@@ -204,6 +224,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
              KV("peers_missing", peers_missing), kv_bool("built", duty_allows_send(g, s)),
              kv_bool("no_alerts", no_alerts), KV("monitors", monitors));
     copy_receivers(t, report, w);
+    copy_paths(t, report, w, scratch);
     json_key_object(w, "errors");
     JSON_VIEW_EACH (errors, it) {
         if (json_view_is(it, JSON_STRING) && it->text.n > 0 && it < errors->v + CONFIG_NODES_MAX)

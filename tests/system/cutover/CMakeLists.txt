@@ -1,2 +1,3 @@
 tocsin_pytest(cutover)
 tocsin_pytest(forward_receivers)
+tocsin_pytest(team_paths)
