@@ -1,5 +1,6 @@
 #include "common/io/client/oauth2.h"
 
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/search.h"
 #include "common/core/integrations/message_url.h"
@@ -272,6 +273,20 @@ static bool is_error_code(struct str s)
     return s.n > 0 && s.n <= 40;
 }
 
+/* Returns Microsoft's error number, such as " (AADSTS7000222)" for an expired secret, or "". */
+static const char *microsoft_code(struct str body, struct arena *a)
+{
+    static const struct str prefix = STR_INIT("AADSTS");
+    const char *start = body.n > 0 ? memmem(body.p, body.n, prefix.p, prefix.n) : NULL;
+    size_t n = prefix.n;
+
+    if (start == NULL)
+        return "";
+    while (start + n < body.p + body.n && n < prefix.n + 10 && ascii_is_digit(start[n]))
+        n++;
+    return n > prefix.n ? arena_fmt(a, " (%.*s)", (int)n, start).p : "";
+}
+
 static int store_token(struct oauth2 *o, const struct client_result *r, int64_t now_mono_ms,
                        struct arena *a, struct err *err)
 {
@@ -284,9 +299,10 @@ static int store_token(struct oauth2 *o, const struct client_result *r, int64_t 
         return err_set(err, -EIO, "oauth2: the token request failed: %s", r->error);
     rc = parse_response(r, a, &t, err);
     if (r->status < 200 || r->status > 299 || t.error.n > 0)
-        return err_set(err, -EACCES, "oauth2: the token request failed with status %d%s", r->status,
-                       is_error_code(t.error) ? arena_fmt(a, ": " STR_FMT, STR_ARG(t.error)).p
-                                              : "");
+        return err_set(err, -EACCES, "oauth2: the token request failed with status %d%s%s",
+                       r->status,
+                       is_error_code(t.error) ? arena_fmt(a, ": " STR_FMT, STR_ARG(t.error)).p : "",
+                       microsoft_code(r->body, a));
     if (rc < 0)
         return rc;
     if (t.access.n == 0)

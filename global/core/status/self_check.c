@@ -22,6 +22,7 @@
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/status/answer.h"
+#include "global/core/status/failed_deliveries.h"
 #include "global/core/status/requests.h"
 
 /* The size of all edges' findings in one report, which must fit in a cluster message. */
@@ -302,17 +303,9 @@ static void check_receivers(const struct global *g, struct findings *f, struct j
 {
     const struct global_config *c = node_config(g);
     const struct outages *outages = outboxes_outages(g);
-    const char *option =
-        arena_fmt(f->arena, "--global.url=%s",
-                  findings_shell_word(f->arena, str_from(node_context(g)->external_url)))
-            .p;
     struct receiver_reports all = {.key_id = receiver_reports_key_id(c->secret)};
 
-    for (const struct outage *o = outages->all; o != NULL; o = o->hh.next) {
-        if (entry_integration(o->entry, target_receiver(c, entry_recipient(o->entry), NULL)) !=
-            NULL)
-            findings_add_outage(f, own_name(g, f->arena), option, o, 0, true, node_now(g).mono_ms);
-    }
+    failed_deliveries_findings(g, own_name(g, f->arena), f);
     for (size_t i = 0; i < c->receivers.n; i++) {
         if (c->receivers.by_name[i]->n > 0)
             *VEC_PUSH(&all) =
@@ -391,6 +384,7 @@ int64_t self_check_run(struct global *g, struct out *out)
     if ((HASH_COUNT(t->probes) < t->awaited || t->unstored != NULL) &&
         node_now(g).mono_ms < t->began_mono_ms + PROBE_WAIT_MS)
         return t->began_mono_ms + PROBE_WAIT_MS;
+    failed_deliveries_drop_repaired(g, out);
     /* The cluster may be unencrypted, and an error can quote a file. */
     if (aead_encrypt(&sealed, node_config(g)->secret, STATUS_REPORT_PURPOSE,
                      write_report(g, out_arena(out)))) {
