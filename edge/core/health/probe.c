@@ -9,6 +9,7 @@
 #include "edge/core/health/first_alert.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/probe_paths.h"
+#include "edge/core/health/probe_senders.h"
 #include "edge/core/health/probe_silences.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -158,6 +159,7 @@ static struct str report(struct edge *e, struct str request, struct now now, str
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
     check_labels(e, node, now, &f);
     probe_write_paths(e, request, now, w);
+    probe_check_senders(e, now, &f, w);
     edge_monitors_findings(e, &f);
     findings_write(w, &f);
     VEC_CLEAR(&f);

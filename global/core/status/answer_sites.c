@@ -226,6 +226,28 @@ static void check_paging(struct answer *t, const struct group *p, const struct s
         t->f.counts[CHECK_PROBE][CHECK_UNKNOWN]++;
 }
 
+/* Finds an edge that has no alerts, although it was running while a peer received one twice. */
+static void check_posts(struct answer *t, const struct sighting *first, const struct sighting *end)
+{
+    int64_t repeated_ms = TIME_NEVER, ms;
+
+    for (const struct sighting *s = first; s < end; s++) {
+        ms = TIME_NEVER;
+        if (JSON_GET(s->probe, NULL, INTO("repeated_ms", &ms)) == 0)
+            repeated_ms = min_i64(repeated_ms, ms);
+    }
+    for (const struct sighting *s = first; s < end; s++) {
+        ms = 0;
+        if (JSON_GET(s->probe, NULL, INTO("unposted_ms", &ms)) == 0 && ms > repeated_ms)
+            findings_add(&t->f, CHECK_SENDERS, CHECK_WARNING,
+                         "List every edge under \"alerting\" in prometheus.yml, without a load "
+                         "balancer in front of them.",
+                         "Edge %s/%s receives none of the alerts that Prometheus sends to its "
+                         "peers, which can cause late or extra pages.",
+                         s->site.p, s->name.p);
+    }
+}
+
 static void check_group(struct answer *t, const struct sighting *first, const struct sighting *end,
                         struct totals *all)
 {
@@ -250,6 +272,7 @@ static void check_group(struct answer *t, const struct sighting *first, const st
     }
     p.pager = p.down < p.edges ? p.pager : NULL;
     check_paging(t, &p, first);
+    check_posts(t, first, end);
     if (p.no_alerts == p.edges)
         findings_add(&t->f, CHECK_SENDERS, CHECK_WARNING,
                      "Add the site's edges to \"alerting\" in prometheus.yml, and add the rule "

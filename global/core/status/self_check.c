@@ -204,14 +204,15 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     const struct json_view *errors = NULL;
     struct findings f = {.arena = scratch};
     struct str version = STR_EMPTY;
-    int64_t expires_ms = TIME_NEVER;
+    int64_t expires_ms = TIME_NEVER, repeated_ms = TIME_NEVER, unposted_ms = 0;
     uint64_t peers_missing = 0, monitors = 0;
     bool no_alerts = false;
     struct json_writer *w = json_start(t->arena);
 
     (void)!JSON_GET(report, NULL, INTO("version", &version), INTO("expires_ms", &expires_ms),
                     INTO("peers_missing", &peers_missing), INTO_OBJECT("errors", &errors),
-                    INTO("no_alerts", &no_alerts), INTO("monitors", &monitors));
+                    INTO("no_alerts", &no_alerts), INTO("monitors", &monitors),
+                    INTO("repeated_ms", &repeated_ms), INTO("unposted_ms", &unposted_ms));
     if (t->bytes < t->receivers_bytes + t->paths_bytes + FINDINGS_BYTES_MAX) {
         findings_read(&f, report);
         check_users(g, s, report, &f);
@@ -223,7 +224,8 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
         build_pages(g, s, &f);
     JSON_PUT(w, KV("version", wire_str_or_empty(version, 64)), KV("expires_ms", expires_ms),
              KV("peers_missing", peers_missing), kv_bool("built", duty_allows_send(g, s)),
-             kv_bool("no_alerts", no_alerts), KV("monitors", monitors));
+             kv_bool("no_alerts", no_alerts), KV("monitors", monitors),
+             KV("repeated_ms", repeated_ms), KV("unposted_ms", unposted_ms));
     copy_receivers(t, report, w);
     copy_paths(t, report, w, scratch);
     json_key_object(w, "errors");

@@ -1,0 +1,108 @@
+#include "edge/core/health/probe_senders.h"
+
+#include "common/core/alerts/alert_table.h"
+#include "common/core/monitoring/findings.h"
+#include "edge/core/node/node.h"
+
+#define SCANNED_MAX 10000
+#define COPIES_MAX 200
+
+/* Alerts with a replica label, and their fingerprints without it. */
+struct copies {
+    const struct alert *alerts[COPIES_MAX];
+    uint64_t fps[COPIES_MAX];
+    size_t n;
+};
+
+static struct str replica_label(const struct alert *a)
+{
+    static const char *const names[] = {"prometheus_replica",   "__replica__",     "rule_replica",
+                                        "thanos_ruler_replica", "vmalert_replica", "replica"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (alert_label(a, str_from(names[i])).n > 0)
+            return str_from(names[i]);
+    }
+    return STR_EMPTY;
+}
+
+static struct str server_of(const struct alert *a, struct arena *arena)
+{
+    struct str url = alert_generator_url(a, arena);
+
+    return str_sub(url, 0, str_find_char(url, '?'));
+}
+
+static void check_replica_label(struct copies *all, const struct alert *a, struct str site,
+                                struct findings *f)
+{
+    struct str name = replica_label(a);
+    uint64_t fp;
+
+    if (name.n == 0 || all->n == COPIES_MAX)
+        return;
+    fp = labels_fingerprint(labels_with(f->arena, alert_labels(a, f->arena), name, STR_EMPTY));
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->fps[i] != fp)
+            continue;
+        /* One server can also report on several replicas of a database. */
+        if (!str_eq_c(name, "replica") ||
+            !str_eq(server_of(a, f->arena), server_of(all->alerts[i], f->arena)))
+            findings_add(
+                f, CHECK_SENDERS, CHECK_WARNING,
+                "Drop the label with a labeldrop rule in the sender's alert_relabel_configs.",
+                "Site " STR_FMT " receives alerts that differ only in the label %s, so "
+                "each replica of the sender can cause its own page.",
+                STR_ARG(site), name.p);
+        return;
+    }
+    all->alerts[all->n] = a;
+    all->fps[all->n++] = fp;
+}
+
+/* vmalert adds the label alertgroup. A recognized sender's alert would have reports. */
+static void check_vmalert(const struct alert *a, struct str site, struct findings *f)
+{
+    if (!a->has_reports && alert_label(a, STR("alertgroup")).n > 0)
+        findings_add(f, CHECK_SENDERS, CHECK_WARNING,
+                     "Make vmalert send the header \"User-Agent: vmalert\", or remove its flag "
+                     "-external.alert.source.",
+                     "Site " STR_FMT " seems to receive alerts from vmalert with a custom alert "
+                     "source. The edges cannot tell its replicas apart, so a missed scrape can "
+                     "cause an extra page.",
+                     STR_ARG(site));
+}
+
+/* Returns whether the sender has repeated the alert to this edge, which forwards it. */
+static bool is_repeated_here(const struct alert *a)
+{
+    return a->forwarded && a->repeated && a->posted && !a->from_peer;
+}
+
+void probe_check_senders(const struct edge *e, struct now now, struct findings *f,
+                         struct json_writer *w)
+{
+    struct str site = edge_config(e)->federation->site;
+    bool has_posts = alerts_stats(edge_alerts(e)).count > SCANNED_MAX;
+    int64_t repeated_ms = TIME_NEVER;
+    struct copies copies = {.n = 0};
+    struct alert *a;
+
+    for (size_t n = 0, place = 0; n < SCANNED_MAX && alerts_next(edge_alerts(e), &place, &a, 1) > 0;
+         n++) {
+        has_posts |= a->posted && !a->from_peer;
+        if (!a->firing)
+            continue;
+        check_replica_label(&copies, a, site, f);
+        if (!is_repeated_here(a))
+            continue;
+        check_vmalert(a, site, f);
+        if (a->has_reports)
+            repeated_ms = min_i64(repeated_ms, now.mono_ms - a->changed_state_mono_ms);
+    }
+    /* An alert that was restored at startup is older than it seems. */
+    if (repeated_ms < now.mono_ms - edge_started_at(e).mono_ms)
+        json_put_i64(w, "repeated_ms", repeated_ms);
+    if (!has_posts)
+        json_put_i64(w, "unposted_ms", now.mono_ms - edge_started_at(e).mono_ms);
+}
