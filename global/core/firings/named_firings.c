@@ -30,10 +30,12 @@ static bool list_firing(const struct incident *i, struct firing_set *s)
     return true;
 }
 
-/* M9: only a requested page names suppressed firings. */
+/* M9: only a requested page names suppressed firings, and only if it has no others. */
 static int64_t page_omits_wall_ms(const struct global *g, const struct incident *i)
 {
-    return i->standings.has_left_out && !incident_has_open_request(i) ? node_now(g).wall_ms : 0;
+    if (i->standings.firing[STANDING_UNSUPPRESSED] == 0 && incident_has_open_request(i))
+        return 0;
+    return i->standings.has_left_out ? node_now(g).wall_ms : 0;
 }
 
 /* A failed message does not count, and neither does one whose firings have ended. */

@@ -234,6 +234,17 @@ static void a_request_for_a_silenced_alert_outlasts_another_alert(void **state U
     assert_false(newest(&w)->resolved);
 }
 
+static void a_requested_page_for_another_alert_leaves_out_the_silenced_one(void **state UNUSED)
+{
+    const struct message_facts *messages = &newest(&w)->messages;
+
+    fire(2, "");
+    act("escalate", "");
+    assert_int_equal(messages->n, 2);
+    assert_false(firing_set_lists_alert(&messages->v[1].firings, firing_alert_id(STR("fra1"), 1)));
+    assert_true(firing_set_lists_alert(&messages->v[1].firings, firing_alert_id(STR("fra1"), 2)));
+}
+
 static void a_relapse_pages_after_a_forced_resolve(void **state UNUSED)
 {
     fire(2, "");
@@ -293,6 +304,7 @@ int main(void)
         TEST(an_answer_outlasts_a_later_silence),
         TEST(an_answer_by_id_covers_an_incident_that_is_all_suppressed),
         TEST(a_request_for_a_silenced_alert_outlasts_another_alert),
+        TEST(a_requested_page_for_another_alert_leaves_out_the_silenced_one),
         TEST(a_relapse_pages_after_a_forced_resolve),
         TEST(a_silenced_site_does_not_count_toward_a_threshold),
         TEST(a_peer_follows_the_resolve_and_still_pages),
