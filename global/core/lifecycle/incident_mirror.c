@@ -454,6 +454,8 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
     } else if (!is_abandoned(g, i, remote, u->origin)) {
         if (i == NULL && !u->own)
             i = generation_follow_numbering(g, remote, out);
+        else if (i != NULL)
+            suppressed_undo_move(g, i, remote, out);
         struct dedup *d = record_generation(g, remote, u->origin);
         struct incident *last = d->last;
         struct str current_key = STR_EMPTY;

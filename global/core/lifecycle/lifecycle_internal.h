@@ -34,7 +34,7 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
                        struct str who, struct out *out);
 /* Adds a firing member to the incident that it belongs to, which is opened if necessary. */
 void lifecycle_join(struct global *g, struct member *m, struct out *out);
-/* Moves a resolved member to `i`. */
+/* Moves a member to `i` without reopening it. */
 void lifecycle_add_resolved(struct global *g, struct incident *i, struct member *m,
                             struct out *out);
 /* Links a member that has no incident to `i`, without any further effect. */

@@ -5,8 +5,10 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/lifecycle/generations.h"
+#include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/node_status.h"
@@ -138,6 +140,58 @@ void suppressed_note_return(const struct global *g, struct member *m)
                      has_concerned_anyone(m->incident) ? STANDING_SUPPRESSED : STANDING_BYSTANDER);
 }
 
+/* ---- a reopening that this node has missed ---- */
+
+static bool has_moved_too_early(const struct global *g, const struct incident *i,
+                                const struct incident *remote)
+{
+    const struct incident *next = dedup_find(g, str_from(i->dedup_key))->last;
+
+    if (i->standings.moved == 0 || remote->ends.gaps <= i->ends.gaps)
+        return false;
+    /* The other node has moved them too by now. */
+    if (remote->resolved &&
+        node_now(g).wall_ms - remote->resolved_wall_ms >= node_config(g)->reopen_window_ms)
+        return false;
+    if (next == NULL || next->generation != i->generation + 1)
+        return false;
+    /* Once the next generation has any facts, the other nodes follow it instead. */
+    return !next->resolved && generation_is_unused(g, next);
+}
+
+void suppressed_undo_move(struct global *g, struct incident *i, const struct incident *remote,
+                          struct out *out)
+{
+    struct dedup *d = dedup_get(g, str_from(i->dedup_key));
+    struct incident *unused = d->last;
+    struct member *m, *next;
+
+    if (!has_moved_too_early(g, i, remote))
+        return;
+    lifecycle_resolve(g, unused, "superseded", "another node has reopened the previous incident",
+                      STR_EMPTY, out);
+    d->last = i;
+    d->generation = i->generation;
+    i->standings.moved = 0;
+    TAILQ_FOREACH_SAFE (m, &unused->members, incident_link, next) {
+        lifecycle_add_resolved(g, i, m, out);
+        m->suppression.spans_gap = m->held;
+        member_put(g, m, out);
+    }
+    incident_put_row(unused, out); /* The history takes the resolve from this row. */
+    incident_forget(g, unused, out);
+    incident_changed(g, i);
+}
+
+static bool has_reopened_at_peer(const struct global *g, const struct incident *i)
+{
+    const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
+
+    if (d->last != i || d->mirror_generation != i->generation)
+        return false;
+    return d->mirror_open && i->ends.gaps > TAILQ_FIRST(&i->holding)->gaps;
+}
+
 /* ---- reviews ---- */
 
 /* R7: a request for an incident whose alerts are all suppressed is about all of them. */
@@ -190,6 +244,10 @@ void suppressed_review(struct global *g, struct incident *i, struct out *out)
         incident_on_member(g, m, MEMBER_UNSUPPRESSED, out);
         member_put(g, m, out);
     }
-    if (incident_holds_bystanders(i) && incident_bystanders_move_mono(g, i) <= node_now(g).mono_ms)
+    if (!incident_holds_bystanders(i) || incident_bystanders_move_mono(g, i) > node_now(g).mono_ms)
+        return;
+    if (has_reopened_at_peer(g, i))
+        lifecycle_reopen(g, i, out);
+    else
         move_bystanders(g, i, out);
 }

@@ -17,6 +17,11 @@ void suppressed_resolve_after(struct global *g, const struct member *m, struct o
 void suppressed_follow_resolve(struct global *g, struct incident *i, const struct incident *remote,
                                struct out *out);
 
+/* Takes the alerts back from the next generation if another node has reopened the incident while
+ * this node was away. Call it before merging that node's copy. */
+void suppressed_undo_move(struct global *g, struct incident *i, const struct incident *remote,
+                          struct out *out);
+
 /* Returns whether the firing member joins the resolved incident without reopening it. */
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,
                             const struct member *m);
