@@ -68,6 +68,13 @@ static const struct message *answered_message(const struct watch *w, const struc
     return e->by_call && !m->is_digest ? latest : m;
 }
 
+unsigned named_by_request(const struct watch *w, int t)
+{
+    unsigned alerts = w->history[t].audible;
+
+    return alerts & ~w->history[t].suppressed ? 0 : alerts;
+}
+
 /* R5: Returns the alerts that an answer covers in this incident. */
 static unsigned answered_alerts(struct watch *w, const struct message *m)
 {
@@ -92,7 +99,7 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
     }
     /* M9: Only a requested page stands for the suppressed firings. */
     EACH_IN (w->history[m->t].suppressed, a) {
-        if (HAS(w->history[m->t].audible, a))
+        if (HAS(named_by_request(w, m->t), a))
             alerts |= m->node >= G1 ? ONE(a) : 0;
         else if (HAS(alerts & ~m->alerts[w->declared.incident], a) &&
                  !(is_faulty(w->paths, w->path, m->t, m->t) && other_reading(w)))

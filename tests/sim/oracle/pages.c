@@ -519,7 +519,7 @@ static void note_named(struct watch *w, const struct message *m)
                           ? w->firing & ~w->history[w->now].suppressed
                           : m->alerts[w->declared.incident];
 
-    alerts |= w->outranks ? w->audible & w->history[w->now].suppressed : 0; /* M9 */
+    alerts |= named_by_request(w, w->now);
 
     /* The call of a new run can overtake its text. */
     if (m->node >= G1 && m->delivery == DELIVERED && !(m->method == BY_CALL && w->begins_run) &&

@@ -168,6 +168,9 @@ void set_acknowledgement_aside(struct watch *w);
 void restart(struct watch *w, enum rule rule, const char *check);
 void continue_on_standby(struct watch *w);
 void follow_bystanders(struct watch *w);
+/* M9: Returns the suppressed firings that a requested page at `t` names because there are no
+ * others. */
+unsigned named_by_request(const struct watch *w, int t);
 void follow_doubt(struct watch *w);
 
 /* time.c */
