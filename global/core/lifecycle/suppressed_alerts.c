@@ -147,7 +147,9 @@ static bool has_moved_too_early(const struct global *g, const struct incident *i
 {
     const struct incident *next = dedup_find(g, str_from(i->dedup_key))->last;
 
-    if (i->standings.moved == 0 || remote->ends.gaps <= i->ends.gaps)
+    if (!i->resolved || i->forced || remote->ends.gaps <= i->ends.gaps)
+        return false;
+    if (i->standings.moved == 0 && !i->standings.has_left_out)
         return false;
     /* The other node has moved them too by now. */
     if (remote->resolved &&
