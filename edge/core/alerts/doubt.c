@@ -19,6 +19,7 @@ struct tracked_alert {
 
 struct edge_doubts {
     struct tracked_alert *by_fp;
+    bool is_isolated; /* See doubt_set_isolated. */
     struct heap timers;
     uint64_t expired, contradicted;
 };
@@ -210,6 +211,25 @@ static enum alert_change on_other_sender(struct edge *e, struct alert *a, enum a
     return on_report(e, t, change, (struct replica_update){.new_resolve = true}, now);
 }
 
+void doubt_set_isolated(struct edge *e, bool is_isolated)
+{
+    edge_modules(e)->doubts->is_isolated = is_isolated;
+}
+
+/* Returns whether the replica has begun again since the last post, without a resolve in between. */
+static bool has_skipped_resolve(const struct tracked_alert *t, const struct replica_report *post)
+{
+    if (post->state != REPLICA_FIRING || !t->alert->began_since)
+        return false;
+    for (size_t i = 0; i < t->reports.n; i++) {
+        const struct replica_report *last = &t->reports.v[i];
+
+        if (last->sender == post->sender)
+            return last->state <= REPLICA_EXPIRED && last->starts_wall_ms < post->starts_wall_ms;
+    }
+    return false;
+}
+
 enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_change change,
                                 const struct engine_request *r, const struct alert_input *in,
                                 struct now now)
@@ -224,6 +244,13 @@ enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_chan
         .ends_wall_ms = in->ends_wall_ms,
         .until_mono_ms = a->firing && a->extended ? a->until_mono_ms
                                                   : now.mono_ms + in->ends_wall_ms - now.wall_ms};
+
+    /* M1, M8: the replica may have restarted, or its resolve may have reached only the peers. An
+     * isolated edge cannot find out, so the firing is new, and all earlier reports are outdated. */
+    if (edge_modules(e)->doubts->is_isolated && has_skipped_resolve(t, &post)) {
+        a->new_firing = true;
+        t->reports.n = 0;
+    }
     struct replica_update u = replica_reports_post(&t->reports, post, now);
 
     return on_report(e, t, on_put(t, change, in, u.resolves), u, now);

@@ -17,6 +17,9 @@ void edge_doubts_free(struct edge_doubts *t);
 
 /* ---- inputs ---- */
 
+/* Sets whether the edge has lost all its peers and all global nodes. If so, doubt_on_post can set
+ * alert.new_firing, which the caller must forward and reset. */
+void doubt_set_isolated(struct edge *e, bool is_isolated);
 /* Records a post that alerts_put has applied with the result `change`. Call it before
  * edge_alert_changed. Returns what the post means for paging, where the end of a doubt is
  * ALERT_RESOLVED. */

@@ -214,9 +214,11 @@ static void handle_posted(struct edge *e, const struct engine_request *r,
         return;
     edge_senders_report(e, r, in, a, now, out);
     forward_restarted_firing(e, a, in->starts_wall_ms, now, out);
+    a->new_firing &= !a->forwarded;
     if (for_paging != ALERT_IGNORED)
         alert_sharing_on_post(e, a, for_paging, now, out);
     edge_alert_changed(e, a, change, admitted, now, out);
+    a->new_firing = false;
     /* A new alert becomes an inhibition source only in edge_alert_changed. */
     if (a->is_source && !tracked && edge_is_federated(e))
         (void)doubt_on_post(e, a, change, r, in, now);

@@ -7,6 +7,7 @@
 #include "common/core/escalation/standby_record.h"
 #include "common/core/gossip/wire/protobuf.h"
 #include "common/core/gossip/wire/state_parts.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/peer_alerts.h"
 #include "edge/core/alerts/transitions.h"
@@ -291,6 +292,7 @@ static void watch_uplink(struct edge *e, struct alert_sharing *s)
     s->had_uplink = has_uplink;
     s->had_peers |= s->peers.n > 0;
     s->is_isolated = is_isolated;
+    doubt_set_isolated(e, is_isolated);
 }
 
 int64_t alert_sharing_run(struct edge *e, struct now now, struct out *out)
