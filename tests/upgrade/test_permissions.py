@@ -31,6 +31,9 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
                 if not is_missing and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
+        # Escalating must page someone besides the caller (M4), whatever the caller's permissions are.
+        worlds["global"].config["escalation_policies"][0]["steps"][0]["notify"].append({"user": "alice"})
+        worlds["global"].apply()
         record("global", "root has members")
         with worlds["global"].without_passwords():
             record("global", "no passwords", ["anonymous", *CERTIFICATES])
