@@ -299,6 +299,9 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     /* I1 also covers the changes that a repeated resolve causes, which have no spool row. */
     if (forwarded && a->forwarded && (change == ALERT_RESOLVED || change == ALERT_REFIRED))
         a->forward_txn = out_txn(out);
+    /* The same applies when the API follows a resolve that paging has accepted early (M1). */
+    if (!forwarded && a->own_row && (change == ALERT_RESOLVED || change == ALERT_TIMED_OUT))
+        a->forward_txn = out_txn(out);
     /* if `forwarded` changed, the row has already been written together with the spool row */
     if (must_store && a->forwarded == forwarded)
         edge_put_alert_row(e, a, now, out);
