@@ -16,6 +16,7 @@ bool standing_is_suppressed(const struct member *m)
 void standing_set(const struct global *g, struct member *m, enum standing standing)
 {
     if (m->held) {
+        ANALYZER_ASSUME(m->incident != NULL);
         m->incident->standings.firing[m->suppression.standing]--;
         m->incident->standings.firing[standing]++;
         m->incident->standings.has_left_out |= standing != STANDING_UNSUPPRESSED;

@@ -54,7 +54,7 @@ static bool use_counterpart(const struct message *m, const struct record *b, int
 static int first_difference(const struct record *a, const struct record *b, int shift)
 {
     bool *is_used = xcalloc(b->messages.n + 1, sizeof(*is_used));
-    int64_t first = NEVER;
+    int64_t first = (int64_t)NEVER;
 
     VEC_EACH (&a->messages, const struct message, m) {
         if (is_compared(m, 0) && !use_counterpart(m, b, shift, is_used))

@@ -135,6 +135,7 @@ def test_a_short_snooze_for_a_second_host_leaves_the_first_one_snoozed(c):
 def test_the_resolved_notification_marks_an_alert_that_only_expired(c):
     ends_at = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=20)
     for edge in c.sites[SITE]:
-        assert c.post_alerts(SITE, edge, [{"labels": {"alertname": "DiskFull", "severity": "critical"}, "endsAt": ends_at.isoformat()}]) == 200
+        alert = {"labels": {"alertname": "DiskFull", "severity": "critical"}, "endsAt": ends_at.isoformat()}
+        assert c.post_alerts(SITE, edge, [alert]) == 200
     resolved = wait_for("the resolved notification", PATIENCE_S, lambda: c.pages("resolved"))[0]
     assert resolved["tocsin"].get("expired_alerts") == 1

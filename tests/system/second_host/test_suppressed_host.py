@@ -97,7 +97,7 @@ def test_the_incident_after_a_reassigned_one_belongs_to_the_owner(c):
     wait_for("the end of paging duty, which takes longer than reopen_window", PATIENCE_S, lambda: not c.duty_holder(SITE))
     c.fire("a")
     c.links[f"{SITE}>g2"].heal()  # The relay brings g1 the new firing without the resolve.
-    second = wait_for("the new incident's page", PATIENCE_S, lambda: [p["tocsin"] for p in c.pages() if p["tocsin"]["incident"] != first])[0]
+    second = wait_for("the next page", PATIENCE_S, lambda: [p["tocsin"] for p in c.pages() if p["tocsin"]["incident"] != first])[0]
     assert second["team"] == "db"
     found = wait_for("the new incident at g1", PATIENCE_S, lambda: [i for i in c.incidents("g1") if i["id"] == second["incident"]])
     assert found[0]["team"] == "db"
