@@ -237,6 +237,9 @@ static unsigned merge_facts(struct global *g, struct incident *i, const struct i
         owner_changed(g, i, team, out);
     if (changes & SHARED_ACKS)
         follow_acks(g, i, was_acked, order <= 0);
+    /* Without a new answer, the other node has ended a run whose firings had ended (M4). */
+    if (!was_acked && incident_acked(i) && missing == 0)
+        incident_log(i, out, "covered");
     /* M4: the answer also ends a run that its node did not know yet. */
     if (!was_acked && incident_acked(i) && remote->at.lap < i->at.lap)
         facts_answers_end_run(&i->facts);

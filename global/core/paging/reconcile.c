@@ -419,17 +419,18 @@ static void watch_removed_receivers(struct global *g, struct incident *i)
 }
 
 /* M4: a run ends with its firings, so the next uncovered firing begins a new one. */
-static void end_run_without_firings(struct global *g, struct incident *i)
+static void end_run_without_firings(struct global *g, struct incident *i, struct out *out)
 {
     if (!run_firings_have_ended(g, i) || pager_role(g, i) != PAGER_SELF)
         return;
     facts_answers_end_run(&i->facts);
+    incident_log(i, out, "covered");
     incident_changed(g, i);
 }
 
 void reconcile(struct global *g, struct incident *i, struct out *out)
 {
-    end_run_without_firings(g, i);
+    end_run_without_firings(g, i, out);
     pauses_observe(g, i);
     claim_for_responders(g, i);
     reconcile_facts(g, i, RULES_AFTER_CHANGE, out);
