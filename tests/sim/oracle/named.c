@@ -128,6 +128,23 @@ static bool is_notice_due(const struct checker *c)
            !is_faulty(c->paths, c->is.sites, c->open_at - EXPIRES_S, c->now);
 }
 
+/* A global node still accepts alerts for up to this long after it is told to stop. */
+#define SHUTDOWN_S 12
+
+static bool may_forward(const struct checker *c, int alert)
+{
+    const struct second *now = &c->paths->at[c->now];
+    unsigned edges = now->connected | now->congested;
+
+    VEC_EACH (&c->record->events, const struct event, e) {
+        if (e->verb != STOP || (e->nodes & GLOBALS) == 0 || e->t == 0)
+            continue;
+        if (e->t <= c->now && c->now <= e->t + SHUTDOWN_S)
+            edges |= c->paths->at[e->t - 1].connected;
+    }
+    return (edges & sites_of(ONE(alert))) != 0;
+}
+
 static void follow_firings(struct checker *c)
 {
     const struct reported *r = &c->reports->at[c->now];
@@ -159,9 +176,7 @@ static void follow_firings(struct checker *c)
         f->absent_at = HAS(r->firing, a) ? f->absent_at : c->now;
         if (HAS(r->firing | r->stale, a))
             f->seen_at = c->now;
-        if (f->forwarded_at == 0 && (r->holders[a] & GLOBALS || ((c->paths->at[c->now].connected |
-                                                                  c->paths->at[c->now].congested) &
-                                                                 sites_of(ONE(a)))))
+        if (f->forwarded_at == 0 && (r->holders[a] & GLOBALS || may_forward(c, a)))
             f->forwarded_at = c->now;
     }
     c->is.sites |= sites_of(r->firing);
