@@ -79,7 +79,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
         LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
     if("$ENV{TOCSIN_LONG}" STREQUAL "1")
         # At most 2% of the runs may fail. An unnamed firing or a lost acknowledgement always fails the test.
-        add_test(NAME sim_failure_rate COMMAND sim --oracle --first 41000001 --seeds 2000 --tolerate 40 --jobs 2)
+        add_test(NAME sim_failure_rate COMMAND sim --oracle --first 42000001 --seeds 2000 --tolerate 40 --jobs 2)
         set_tests_properties(sim_failure_rate PROPERTIES LABELS sim TIMEOUT 43200 PROCESSORS 4)
     endif()
     add_test(NAME sim_twins COMMAND sim --twins --seeds ${stories} --jobs 2)
