@@ -1076,6 +1076,70 @@ paths:
                     type: array
                     items: {type: object, properties: {name: *text, triggered: *integer, triggered_suppressed: *integer, acknowledged: *integer}}
                   sites: *named_counts
+  /api/v1/users/{name}:
+    get:
+      operationId: getUser
+      tags: [Sites and teams]
+      summary: Get a user's teams, schedules and visible contacts
+      x-permission: view
+      parameters: &user_in_path [{<<: *name, description: The name of the user.}]
+      responses:
+        <<: *rejections
+        200:
+          description: The user.
+          content:
+            application/json:
+              schema: &person
+                type: object
+                required: [name, full_name, teams, schedules, contacts]
+                properties:
+                  v: *v
+                  name: *text
+                  full_name: *text
+                  time_zone: *text
+                  teams: *texts
+                  schedules: {type: array, items: {type: object, properties: {name: *text, on_call: *boolean}}}
+                  contacts:
+                    type: array
+                    description: The contacts in `profiles.visible_contacts`. The list is empty for an API token.
+                    items: {type: object, properties: {key: *text, value: *text}}
+        404: *error
+  /api/v1/users:
+    get:
+      operationId: listUsers
+      tags: [Sites and teams]
+      summary: Search the users
+      x-permission: view
+      parameters:
+        - {name: search, in: query, description: "Text in the name, full name or team of a user.", schema: *text}
+        - {name: offset, in: query, description: The number of users to skip., schema: {type: integer, minimum: 0}}
+      responses:
+        <<: *rejections
+        200:
+          description: Up to 50 users.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, users, matching, limit]
+                properties: {v: *v, matching: *integer, limit: *integer, users: {type: array, items: *person}}
+        400: *error
+  /api/v1/full-names:
+    get:
+      operationId: listFullNames
+      tags: [Sites and teams]
+      summary: List the full names of all users
+      x-permission: view
+      responses:
+        <<: *rejections
+        200:
+          description: The users who have a full name.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, users]
+                properties: {v: *v, users: {type: array, items: {type: object, properties: {name: *text, full_name: *text}}}}
   /api/v1/me:
     get:
       operationId: getProfile
@@ -1095,6 +1159,7 @@ paths:
                   v: *v
                   name: *text
                   is_user: {type: boolean, description: False for an account or a token.}
+                  time_zone: *text
                   warning: {type: string, description: The contact methods that cannot work.}
                   teams: *texts
                   notification_rules:

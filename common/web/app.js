@@ -6,6 +6,7 @@ import { forgetOutcome, home } from "./incident.js";
 import { parseFragment } from "./links.js";
 import * as login from "./login.js";
 import { isLoginAddress, loginMethods, loginView, requestedAddress } from "./login_view.js";
+import { loadNames } from "./names.js";
 import { resetNode, showClockSkew, showNode, showStale } from "./notices.js";
 import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, usesPasswordPrompt } from "./page.js";
 import { isCurrent, view as displayed } from "./places.js";
@@ -192,8 +193,9 @@ async function leaveLoginAddress() {
  * @param {string} address
  * @returns {Promise<Node[]>}
  */
-function view(address) {
+async function view(address) {
   if (isLoginAddress(address)) return leaveLoginAddress();
+  if (!edge && !linkKey() && !home) await loadNames();
   const parsed = parseFragment(address);
   return findRoute(parsed).render(parsed, { run: runAction });
 }

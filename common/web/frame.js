@@ -12,7 +12,8 @@ const NAVIGATION = edge ? [
   "Edge", ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
 ] : [
   ["home", "Home", "home", "o"], ["incidents", "Incidents", "bell", "i"], ["alerts", "Alerts", "pulse", "a"], ["silences", "Silences", "muted", "s"],
-  "On call", ["schedules", "Schedules", "calendar", "c"], ["teams", "Teams", "people", "m"], ["reports", "Reports", "chart", "p"],
+  "On call", ["schedules", "Schedules", "calendar", "c"], ["teams", "Teams", "people", "m"], ["people", "People", "contact", "w"],
+  ["reports", "Reports", "chart", "p"],
   "System", ["sites", "Sites", "server", "d"], ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
 ];
 // Selects the main link of each list item.

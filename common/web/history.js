@@ -4,6 +4,7 @@ import { complete } from "./complete.js";
 import { icon } from "./icons.js";
 import * as matchers from "./matchers.js";
 import { shared } from "./members.js";
+import { displayName } from "./names.js";
 import { ApiError, callApi, element, labelOf } from "./page.js";
 import { edge } from "./tier.js";
 import { exact } from "./times.js";
@@ -199,7 +200,7 @@ function deliveryDetails(l) {
 function message(l) {
   const [name = "", by = ""] = (l.to || "").split("/"), round = (l.round || 0) > 1 ? ` of round ${l.round}` : "";
   const cause = l.cause === "step" && l.step ? `step ${l.step}${round}` : l.what === "paged" ? pageReason(l.cause || "") : l.cause;
-  return [...eventLabel(l.what, l.user || name, "strong"), l.user && by ? ` via ${by}` : "", deliveryDetails({ ...l, cause })];
+  return [...eventLabel(l.what, l.user ? displayName(l.user) : name, "strong"), l.user && by ? ` via ${by}` : "", deliveryDetails({ ...l, cause })];
 }
 
 /**
@@ -208,7 +209,7 @@ function message(l) {
  * @returns {Words}
  */
 function incidentEvent(l) {
-  const who = l.what === "owner" ? l.team : l.what === "site_affected" ? l.site : l.user;
+  const who = l.what === "owner" ? l.team : l.what === "site_affected" ? l.site : l.user && displayName(l.user);
   return [...eventLabel(l.what, who, "strong"), l.cause && l.cause !== l.title ? `: ${l.cause}` : ""];
 }
 
@@ -244,8 +245,8 @@ const RENDERERS = {
   refused: (_, l) => [element("strong", {}, `Rejected alerts from ${l.from}`), `: ${l.cause}`],
   duty: (_, l) => [l.to ? `Global node ${l.to} has paging duty for this site` : "No global node has paging duty for this site"],
   silence: (_, l) => [element("a", { href: `#/silences/${encodeURIComponent(l.id || "")}` }, "Silence"),
-    ` for ${l.matchers} ${labelOf(SILENCE_CHANGES, l.cause || "")}${l.by ? ` by ${l.by}` : ""}`,
-    l.created_by && l.created_by !== l.by ? ` (creator: ${l.created_by})` : "", l.comment ? `: ${l.comment}` : ""],
+    ` for ${l.matchers} ${labelOf(SILENCE_CHANGES, l.cause || "")}${l.by ? ` by ${displayName(l.by)}` : ""}`,
+    l.created_by && l.created_by !== l.by ? ` (creator: ${displayName(l.created_by)})` : "", l.comment ? `: ${l.comment}` : ""],
   site: (_, l) => ["Site ", element("strong", {}, l.site || ""), l.cause === "silent" ? " became unreachable" : " is reachable again"],
   dropped: (_, l) => [`History entries that could not be written: ${l.entries}`],
   configuration: (_, l) => [`Configuration ${l.hash} ${labelOf(CONFIGURATION_CHANGES, l.cause || "loaded")}`],

@@ -4,6 +4,7 @@ import { actionForm, expireOutcome, isOutcomePending, outcomeMessage } from "./i
 import { escalationPath, failedPages } from "./incident_path.js";
 import { timeline } from "./incident_timeline.js";
 import { members, runbooks } from "./members.js";
+import { displayName } from "./names.js";
 import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element } from "./page.js";
 import { limitedPager } from "./paging_text.js";
@@ -65,7 +66,7 @@ export function fullTitle(i) {
  * @returns {string}
  */
 function summary(i) {
-  if (i.created_by) return `Created by ${i.created_by}${i.description ? `: ${i.description}` : "."}`;
+  if (i.created_by) return `Created by ${displayName(i.created_by)}${i.description ? `: ${i.description}` : "."}`;
   const described = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
   if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
   return described ? described.annotations.summary || described.annotations.description || "" : "";
@@ -124,12 +125,12 @@ function statusText(i) {
     return `This site has left standby. ${i.by_link ? "The edge forwards your response to the global tier." : "Open the incident at a global node."}`;
   if (i.suppressed) return `${limitedPager(i) ? `${limitedPager(i)} is paging no one` : "No one is being paged"} because this incident is ${i.suppressed}.`;
   const step = i.escalation?.steps[0], ackEnds = i.ack_ends_at || step?.at;
-  const next = (step ? [...new Set(step.pages.map(p => p.user || p.receiver))] : i.next || []).join(", ") || "the next step";
+  const next = (step ? [...new Set(step.pages.map(p => p.user ? displayName(p.user) : p.receiver))] : i.next || []).join(", ") || "the next step";
   if (i.called) return "You have been asked to respond. You will be paged until you acknowledge.";
-  const called = (i.responders || []).filter(r => r.waits).map(r => r.name).join(", ");
+  const called = (i.responders || []).filter(r => r.waits).map(r => r.whom === "user" ? displayName(r.name) : r.name).join(", ");
   const timeout = i.snoozed_until ? `Paging resumes in ${timeDistance(i.snoozed_until)}.`
     : ackEnds ? `The acknowledgement times out in ${timeDistance(ackEnds)}.` : afterAckText(i);
-  if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${i.acked_by}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
+  if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${displayName(i.acked_by || "")}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
   const again = i.new_alerts ? `${count(i.new_alerts, "new alert")} since the acknowledgement. ` : "";
   if (i.deferred && i.next_step_at) return `${again}Waiting for support hours. Pages ${next} in ${timeDistance(i.next_step_at)} unless acknowledged.`;
   if (!i.next_step_at) return again + (i.terminal ? `Not escalating: ${i.terminal}.` : "");
@@ -146,7 +147,7 @@ function header(i) {
   /** @type {(name: string, ...value: (Node | string)[]) => HTMLElement} */
   const fact = (name, ...value) => element("div", {}, element("dt", {}, name), element("dd", {}, ...value));
   return element("div", { class: "incident-head" },
-    heading(fullTitle(i), { ...(i.by_link ? {} : { parent: ["Incidents", "#/incidents"] }), news: `${i.title}: ${i.state}${i.state === "acknowledged" && i.acked_by ? ` by ${i.acked_by}` : ""}` }),
+    heading(fullTitle(i), { ...(i.by_link ? {} : { parent: ["Incidents", "#/incidents"] }), news: `${i.title}: ${i.state}${i.state === "acknowledged" && i.acked_by ? ` by ${displayName(i.acked_by)}` : ""}` }),
     element("div", { class: "line", id: "badges" }, stateBadge(i.state), severityBadge(i.severity),
       ...(open && i.snoozed_until ? [stateBadge("snoozed")] : []), ...(i.suppressed ? [stateBadge(i.suppressed)] : []),
       ...(i.urgency ? [badge(`${i.urgency} urgency`, "neutral")] : [])),

@@ -1,6 +1,7 @@
 /* The escalation path of an incident, as a vertical list of steps. Past steps come from the timeline. Future steps are
  * computed by the node, so that the view promises only pages that the node will send. */
 import { icon } from "./icons.js";
+import { displayName } from "./names.js";
 import { count, element } from "./page.js";
 import { limitedPager } from "./paging_text.js";
 import { edge } from "./tier.js";
@@ -50,7 +51,7 @@ function strong(text) {
  */
 function targetLine(heading, target, more, kind = "") {
   const [user, receiver] = target.split("/");
-  return element("p", { class: kind }, heading, strong(user || target), receiver ? ` via ${receiver}` : "", ...more);
+  return element("p", { class: kind }, heading, strong(user && receiver ? displayName(user) : target), receiver ? ` via ${receiver}` : "", ...more);
 }
 
 /** @param {Entry} e */
@@ -150,7 +151,7 @@ function responderNodes(i, results) {
   const all = i.responders || [], waits = i.state !== "resolved" && all.some(r => r.waits);
   if (!all.length) return [];
   return [node(waits ? "current" : "past", "people", [strong("Added responders")],
-    ...all.map(r => element("p", {}, r.whom === "user" ? "" : `${r.whom === "team" ? "Team" : "Schedule"} `, strong(r.name), `, added by ${r.by} `,
+    ...all.map(r => element("p", {}, r.whom === "user" ? "" : `${r.whom === "team" ? "Team" : "Schedule"} `, strong(r.whom === "user" ? displayName(r.name) : r.name), `, added by ${displayName(r.by)} `,
       ...(i.state === "resolved" ? [] : [r.waits ? badge("Waiting", "warning") : badge("Done", "fine")]))),
     ...[...results.values()].map(resultLine), ...(waits && !i.suppressed ? pendingLines(i, true) : []))];
 }
@@ -222,7 +223,7 @@ function nextNodes(steps) {
   }
   return groups.map(({ first: step, repeated }, n) => {
     if (repeated.length > 1) {
-      const names = new Set(repeated.flatMap(s => s.pages.map(p => p.user || p.receiver)));
+      const names = new Set(repeated.flatMap(s => s.pages.map(p => p.user ? displayName(p.user) : p.receiver)));
       return node("next", "history", [strong("Repeat"), ...dueIn(step.at)], detail(`${count(repeated.length, "more step")} for ${[...names].join(", ") || "no one"}`));
     }
     const before = groups[n - 1]?.first, about = before && roundText(before) === roundText(step) ? "" : roundText(step);

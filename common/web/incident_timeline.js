@@ -1,6 +1,7 @@
 /* The timeline of an incident, newest entry first. Automatic events that repeat between two user actions are shown once. */
 import { eventLabel, isTargetEvent, pageReason } from "./history.js";
 import { icon } from "./icons.js";
+import { displayName } from "./names.js";
 import { count, element } from "./page.js";
 import { exact } from "./times.js";
 import { badge } from "./ui.js";
@@ -48,7 +49,7 @@ function fold(entries) {
 
 /** @param {Folded} folded */
 function row({ entry: e, times, since }) {
-  const event = eventName(e), who = isTargetEvent(event) ? e.who?.replace("/", " via ") : e.who;
+  const event = eventName(e), who = isTargetEvent(event) ? e.who?.replace(/^(.*?)\//, (_, user) => `${displayName(user)} via `) : e.who && displayName(e.who);
   const text = event !== "paged" ? e.text : e.text && e.text !== "step" && pageReason(e.text);
   const [shape, tone] = LOOKS.get(e.what) || ["info", "neutral"];
   return element("li", { class: tone }, element("span", { class: "marker" }, icon(shape)),

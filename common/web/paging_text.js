@@ -1,8 +1,9 @@
 /* Text that several views share: delays, contact methods and the targets of escalation steps. */
+import { displayName } from "./names.js";
 import { element, labelOf } from "./page.js";
 import { edge } from "./tier.js";
 import { when } from "./times.js";
-import { badge, person, sentence } from "./ui.js";
+import { badge, personLink, sentence } from "./ui.js";
 
 /**
  * @typedef {{team: string, role?: string, schedule?: string, receiver?: string, users?: string[], replaced?: string[],
@@ -57,8 +58,8 @@ export function scheduleLink(name) {
 export function recipients(t) {
   const noOne = t.intended_gap ? badge("No one (intended gap)", "neutral") : badge("No one on call", "critical", "warning");
   return element("span", { class: "recipients" },
-    ...(t.receiver ? [badge(t.receiver, "neutral", "send")] : t.users?.length ? t.users.map(person) : [noOne]),
-    ...(t.replaced ? [element("small", {}, `covering for ${t.replaced.join(", ")}`)] : []));
+    ...(t.receiver ? [badge(t.receiver, "neutral", "send")] : t.users?.length ? t.users.map(name => personLink(name)) : [noOne]),
+    ...(t.replaced ? [element("small", {}, `covering for ${t.replaced.map(displayName).join(", ")}`)] : []));
 }
 
 /**

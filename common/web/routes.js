@@ -7,6 +7,7 @@ import { homeView } from "./home.js";
 import { home, incident } from "./incident.js";
 import { incidents } from "./incidents.js";
 import { element } from "./page.js";
+import { people, personView } from "./people.js";
 import { reports } from "./reports.js";
 import { schedule } from "./schedule.js";
 import { schedules } from "./schedules.js";
@@ -51,6 +52,8 @@ const ROUTES = [
   { name: "incidents", when: a => !a.id, render: (a, { run }) => incidents(a.asked, run) },
 
   { name: "incidents", render: (a, { run }) => incident(a.id, run) },
+
+  { name: "people", tier: "global", render: a => a.id ? personView(a.id) : people(a.asked) },
 
   { name: "reports", tier: "global", refreshes: false, render: a => reports(a.asked) },
 

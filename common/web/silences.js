@@ -1,6 +1,7 @@
 /* The list of silences, and the view of one silence. */
 import { icon } from "./icons.js";
 import * as matchers from "./matchers.js";
+import { displayName } from "./names.js";
 import { nodeInfo } from "./node_info.js";
 import { callApi, count, element } from "./page.js";
 import { fetchSilence, save, warningFor, withDetails } from "./silence_api.js";
@@ -100,7 +101,7 @@ function silenceTable(shown, act) {
  * @returns {boolean}
  */
 function matchesSearch(s, words) {
-  const text = [...s.matchers.map(matchers.write), s.comment, s.createdBy, s.id].join("\n").toLowerCase();
+  const text = [...s.matchers.map(matchers.write), s.comment, s.createdBy, displayName(s.createdBy), s.id].join("\n").toLowerCase();
   return words.toLowerCase().split(/\s+/).every(word => text.includes(word));
 }
 
@@ -182,7 +183,7 @@ export async function silence(id, act) {
   document.title = "Silence";
   return [
     heading("Silence", { parent: ["Silences", "#/silences"], actions: actions(s, act),
-      about: [silenceBadge(s), ` · ${timing(s)}`, ...(s.createdBy ? [" · created by ", element("bdi", {}, s.createdBy)] : [])] }),
+      about: [silenceBadge(s), ` · ${timing(s)}`, ...(s.createdBy ? [" · created by ", element("bdi", {}, displayName(s.createdBy))] : [])] }),
     ...warning(s),
     element("div", { class: "two" }, details(s),
       panel("Matching alerts", [alertList(texts, found)], element("a", { href: `#/alerts?${matchers.filter(texts)}` }, "View alerts"))),

@@ -1,5 +1,6 @@
 /* The components that all views share. Their styles are in style.css. Strings always become text and never markup. */
 import { icon } from "./icons.js";
+import { displayName } from "./names.js";
 import { element } from "./page.js";
 
 /** @typedef {import("./icons.js").IconName} IconName */
@@ -122,11 +123,21 @@ export function withDistinctHues(names, render) {
 }
 
 /**
- * Shows a user's name with a colored initial.
+ * Shows a user's full name with a colored initial.
  * @param {string} name
  */
 export function person(name) {
-  return element("span", { class: `person ${hueOf(name)}`, "data-initial": (Array.from(name.slice(0, 2))[0] || "").toUpperCase() }, element("span", {}, name));
+  const shown = displayName(name), initial = (Array.from(shown.slice(0, 2))[0] || "").toUpperCase();
+  return element("span", { class: `person ${hueOf(name)}`, "data-initial": initial, ...(shown === name ? {} : { title: name }) }, element("span", {}, shown));
+}
+
+/**
+ * Shows a user with a link to their contacts and shifts.
+ * @param {string} name
+ * @param {string} [kind] A further class.
+ */
+export function personLink(name, kind = "") {
+  return element("a", { class: `person-link ${kind}`, href: `#/people/${encodeURIComponent(name)}` }, person(name));
 }
 
 /**

@@ -59,6 +59,7 @@ struct notice_page {
     int clock_offset_s;    /* Offset east of UTC of the time zone used to display times. */
     struct str clock;      /* Abbreviation of the display time zone, or "" for UTC. */
     struct str by;         /* User who acknowledged, reassigned or resolved the incident, or "". */
+    struct str by_name;    /* That user's full name, or "". */
     struct str comment;    /* Comment left by the user in `by`. */
     uint64_t generation;
     const struct str *affected_sites;

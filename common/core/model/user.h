@@ -8,4 +8,5 @@ struct user {
     /* Contact details under arbitrary keys, such as email, phone or slack. */
     struct labels contacts;
     struct str time_zone; /* Name in the tz database, or "" to use the global tier's time zone. */
+    struct str full_name; /* May be "". */
 };

@@ -192,7 +192,7 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n,
     p->reason = STR("digest");
     p->dedup_key = (struct str){key, KEY_N};
     p->possible_duplicate = cause;
-    p->detail = p->by = p->comment = p->key = p->address = p->ack_url = STR_EMPTY;
+    p->detail = p->by = p->by_name = p->comment = p->key = p->address = p->ack_url = STR_EMPTY;
     p->ended_wall_ms = 0;
     p->repeats_open = false;
     return p;

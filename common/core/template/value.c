@@ -34,11 +34,11 @@ static const char *const data_json[] = {"receiver",
 static const char *const incident_fields[] = {
     "ID",     "Title",   "URL",        "Sites",   "Team",    "Severity", "OpenedAt",
     "Step",   "Round",   "Reason",     "By",      "Comment", "EndedAt",  "Phase",
-    "Detail", "Urgency", "Suppressed", "Expired", NULL};
-static const char *const incident_json[] = {"id",       "title",      "url",     "sites", "team",
-                                            "severity", "openedAt",   "step",    "round", "reason",
-                                            "by",       "comment",    "endedAt", "phase", "detail",
-                                            "urgency",  "suppressed", "expired", NULL};
+    "Detail", "Urgency", "Suppressed", "Expired", "ByName",  NULL};
+static const char *const incident_json[] = {"id",       "title",      "url",     "sites",  "team",
+                                            "severity", "openedAt",   "step",    "round",  "reason",
+                                            "by",       "comment",    "endedAt", "phase",  "detail",
+                                            "urgency",  "suppressed", "expired", "byName", NULL};
 
 const struct tv_type_row *tv_row(enum tv_type type)
 {

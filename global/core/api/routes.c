@@ -25,6 +25,7 @@
 #include "global/core/api/status_api.h"
 #include "global/core/api/user_shifts_api.h"
 #include "global/core/directory/incident_counts_api.h"
+#include "global/core/directory/people_api.h"
 #include "global/core/directory/profile_api.h"
 #include "global/core/directory/teams_api.h"
 #include "global/core/health/job_heartbeats.h"
@@ -165,6 +166,9 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/team-tree", VIEW, "team.list", 0, team_tree_get),
     ROUTE("GET", "/api/v1/incident-counts", VIEW, "incident.list", 0, incident_counts_get),
     ROUTE("GET", "/api/v1/me", VIEW, "user.show", 0, profile_get),
+    ROUTE("GET", "/api/v1/full-names", VIEW, "user.show", 0, people_list_full_names),
+    ROUTE("GET", "/api/v1/users", VIEW, "user.show", 0, people_list),
+    ROUTE("GET", "/api/v1/users/{name}", VIEW, "user.show", 0, people_show),
     ROUTE("GET", "/api/v2/alerts", VIEW, "alerts.list", 0, alerts_list),
     ROUTE("GET", "/api/v2/status", VIEW, "status.show", 0, status_show),
     ROUTE("GET", "/api/tocsin/v1/alerts", VIEW, "alerts.list", 0, alerts_view_get),

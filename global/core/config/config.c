@@ -97,6 +97,10 @@ static const struct config_field fields[] = {
               "Files that each contain a `users` list with further users. Paths are relative to "
               "this file, and file names can contain wildcards, as in `users/*.yml`.",
               .type = "list of strings", .parse = user_files_parse),
+    KEY(profiles, SECTION,
+        "What users can choose when they edit their profiles, and which contacts their colleagues "
+        "see.",
+        .section = &profiles_section),
     KEY_LIST(schedules, schedules, SECTIONS,
              "On-call schedules, which determine who is on call at any given time.",
              .max = SCHEDULES_MAX, .section = &schedule_section),

@@ -24,6 +24,7 @@
 #include "global/core/config/settings/buttons_config.h"
 #include "global/core/config/settings/history_config.h"
 #include "global/core/config/settings/pagerduty_config.h"
+#include "global/core/config/settings/profiles_config.h"
 #include "global/core/config/settings/shift_notices_config.h"
 #include "global/core/config/support_hours.h"
 
@@ -205,6 +206,7 @@ struct global_config {
     struct buttons_config buttons;
     struct history_config history;
     struct shift_notices_config shift_notices;
+    struct profiles_config profiles;
     int64_t reopen_window_ms;       /* Defaults to 5m. */
     int64_t retention_ms;           /* Defaults to 720h. */
     int64_t silent_after_ms;        /* Defaults to 90s. */

@@ -7,6 +7,7 @@
 #include "common/core/schema/schema.h"
 
 #define USERS_MAX 10000
+#define FULL_NAME_BYTES_MAX 200
 #define USER_RULES_MAX 20
 #define USER_AFTER_MS_MAX MS_PER_DAY
 #define SCHEDULES_MAX 5000
@@ -40,6 +41,9 @@ struct person {
     const struct person *next_missing;
     int line;
 };
+
+/* Returns whether the text is one line of at most FULL_NAME_BYTES_MAX bytes. */
+bool full_name_is_valid(struct str text);
 
 /* An entry of a layer's `users`, which lists the people who share a turn. It may be empty. */
 struct layer_entry {

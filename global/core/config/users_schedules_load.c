@@ -1,5 +1,6 @@
 /* Parses and validates the `users` and `schedules` sections of global.yml. */
 #include "common/base/text/typo.h"
+#include "common/base/utf8.h"
 #include "global/core/config/sections.h"
 
 #include <errno.h>
@@ -40,6 +41,9 @@ static const struct config_section notify_section = {"notify", KEYS(rule_fields)
 static const struct config_field user_fields[] = {
     KEY_AT(name, user.name, STR, "Unique name of the user, which is also one of the user's logins.",
            .required = true),
+    KEY_AT(full_name, user.full_name, STR,
+           "Name that people see in the web interface and in notifications, such as `Ann Lee`. "
+           "Defaults to `name`."),
     KEY(logins, STR_LIST,
         "Additional logins of the user, such as email addresses, the names that a proxy sends, or "
         "the names in client certificates. A team file cannot set this key."),
@@ -80,12 +84,35 @@ static void check_contacts(struct global_loader *l, const struct person *p)
     }
 }
 
+bool full_name_is_valid(struct str text)
+{
+    if (text.n > FULL_NAME_BYTES_MAX || !utf8_valid(text))
+        return false;
+    while (text.n > 0) {
+        uint32_t rune;
+
+        text = str_sub(text, utf8_decode(text, &rune), text.n);
+        /* Names can contain a no-break space, an ideographic space and the two joiners. */
+        if (rune == 0xa0 || rune == 0x3000 || rune == 0x200c || rune == 0x200d)
+            continue;
+        if (!utf8_printable(rune))
+            return false;
+    }
+    return true;
+}
+
 static void check_user(struct global_loader *l, const struct person *p)
 {
     int64_t first_ms = INT64_MAX;
 
     if (p->user.name.n == 0 || !global_name_check(l, p->line, "user", p->user.name))
         return;
+    if (!full_name_is_valid(p->user.full_name))
+        config_error(
+            &l->base, p->line,
+            "user \"" STR_FMT
+            "\": the full name must be one line of at most %d bytes, without control characters",
+            SHOWN(p->user.name), FULL_NAME_BYTES_MAX);
     check_contacts(l, p);
     for (size_t i = 0; i < p->rules_n; i++)
         first_ms = p->rules[i].low_urgency ? first_ms : min_i64(first_ms, p->rules[i].after_ms);

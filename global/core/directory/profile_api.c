@@ -6,6 +6,7 @@
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "global/core/config/config.h"
+#include "global/core/directory/people_api.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/contact_validation.h"
 
@@ -60,20 +61,6 @@ static void add_rule(struct json_writer *w, const struct person *p, const struct
     json_close_object(w);
 }
 
-static void put_teams(struct json_writer *w, const struct global_config *c, struct str login)
-{
-    json_key_array(w, "teams");
-    for (const struct team *t = c->teams; t < c->teams + c->teams_n; t++) {
-        for (size_t i = 0; i < t->members.n; i++) {
-            if (str_eq(t->members.v[i], login)) {
-                json_add_str(w, t->name);
-                break;
-            }
-        }
-    }
-    json_close_array(w);
-}
-
 void profile_get(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct person *p = global_config_find_user(node_config(g), r->who.user);
@@ -81,8 +68,9 @@ void profile_get(struct global *g, const struct engine_request *r, struct out *o
     struct json_writer *w = response_begin(out);
 
     JSON_PUT(w, KV("name", r->who.user), kv_bool("is_user", p != NULL),
+             KV("time_zone", p != NULL ? p->user.time_zone : STR_EMPTY),
              KV("warning", p != NULL ? person_contact_warning(g, p, a) : STR_EMPTY));
-    put_teams(w, node_config(g), r->who.user);
+    people_put_teams(w, node_config(g), r->who.user);
     json_key_array(w, "notification_rules");
     for (size_t i = 0; p != NULL && i < p->rules_n; i++)
         add_rule(w, p, &p->rules[i], a);

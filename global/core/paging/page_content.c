@@ -7,6 +7,7 @@
 #include "common/core/escalation/snooze.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
+#include "global/core/config/display_name.h"
 #include "global/core/config/people.h"
 #include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
@@ -229,6 +230,7 @@ static struct notice_page *page_details(const struct global *g, const struct pag
     page->possible_duplicate = str_from(p->outgoing.duplicate_cause);
     if (request != NULL) {
         page->by = arena_str(a, str_from(request->by));
+        page->by_name = arena_str(a, user_display_name(node_config(g), page->by));
         page->comment = arena_str(a, str_from(request->text));
     }
     return page;
@@ -296,6 +298,7 @@ static struct notice_page *followup_details(const struct global *g, const struct
     if (event == NOTICE_REASSIGNED && i->owner.user[0] != '\0')
         page->team = arena_str(a, str_from(i->owner.user));
     add_author(i, page, a);
+    page->by_name = arena_str(a, user_display_name(node_config(g), page->by));
     page->phase = i->at.phase;
     page->round = i->at.round;
     page->first_round = i->at.first_round;
