@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define NOTE_NAMES_SHOWN 10
 #define FILE_MODE 0640 /* The files contain phone numbers. */
 #define DIRECTORY_MODE 0750
 
@@ -43,6 +44,19 @@ static const char *policy_title(const struct import_policy *p)
     return p != NULL && p->steps.n > 0 ? p->o.title : IMPORT_ROOT_POLICY;
 }
 
+/* The list of names can be short, because the files repeat the note at each object. */
+static void add_note(struct buf *b, const struct import_note *note)
+{
+    size_t n = note->names.n;
+
+    buf_add_fmt(b, "  %s", n > 0 ? note->kind : "");
+    for (size_t i = 0; i < n && i < NOTE_NAMES_SHOWN; i++)
+        buf_add_fmt(b, "%s %s", i > 0 ? "," : "", note->names.v[i]);
+    if (n > NOTE_NAMES_SHOWN)
+        buf_add_fmt(b, " and %zu more", n - NOTE_NAMES_SHOWN);
+    buf_add_fmt(b, "%s%s\n", n > 0 ? ": " : "", note->text);
+}
+
 static void add_findings(struct buf *b, const struct reader *r, bool has_base)
 {
     const struct account *a = r->a;
@@ -64,8 +78,8 @@ static void add_findings(struct buf *b, const struct reader *r, bool has_base)
     }
     if (a->notes.n > 0)
         buf_add_fmt(b, "\nNot translated exactly (%zu):\n", a->notes.n);
-    VEC_EACH (&a->notes, const char *, note)
-        buf_add_fmt(b, "  %s\n", *note);
+    VEC_EACH (&a->notes, struct import_note *, note)
+        add_note(b, *note);
     buf_add_fmt(b, "\nNot read: %s.\n\nBefore you use the files:\n", r->service->not_read);
     if (!has_base)
         buf_add_str(

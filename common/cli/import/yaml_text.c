@@ -232,6 +232,8 @@ void yaml_text_user(struct buf *b, const struct account *a, const struct import_
 {
     yaml_text_origin(b, a, &u->o, "  ");
     buf_add_fmt(b, "  - name: %s\n", yaml_text_name(a, u->o.name));
+    if (u->full_name.n > 0)
+        buf_add_fmt(b, "    full_name: %s\n", account_quote(a, u->full_name));
     if (u->login.n > 0)
         buf_add_fmt(b, "    logins: [%s]\n", account_quote(a, u->login));
     buf_add_fmt(b, "    time_zone: %s\n", account_quote(a, u->zone));

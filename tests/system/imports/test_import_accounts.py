@@ -92,8 +92,22 @@ def test_pagerduty_teams_services_and_contacts(tmp_path):
                        ("service tapes", "resolve"), ("service office", "support hours"), ("The service", '"Retired"'),
                        ("user hal", "push_notification"), ("user hal", "never make calls"), ("schedule empty", "no shifts"),
                        ("policy nobody", "empty"), ("policy nobody", "step 1"), ("policy nobody", "root team"),
-                       ("service reports", "not escalate"), ("service office", "not escalate"), ("Users without", "low-urgency"))
+                       ("service reports, office", "not escalate"), ("Users without", "low-urgency"))
     assert 'service=nobody for "Nobody" (policy last-resort)' in result.report
+
+
+def test_full_names_are_kept_and_equal_notes_are_grouped(tmp_path):
+    v = PagerDuty()
+    v.add_team("PAY", "Payments")
+    for n in range(90):
+        v.add_user(f"U{n}", f"Zoë O'Neil {n}", f"zoe{n}@example.org", teams=["PAY"])
+        v.add_rule(f"U{n}", "push_notification", "device-token")
+    for service in ("Checkout", "Payments API", "Payments", "Refunds"):
+        v.add_service(service, v.add_policy(service, ["PAY"], [ref("user", "U0")]))
+    result = Imported(v, tmp_path, 3)
+    assert result.all("users")["zoe89"]["full_name"] == "Zoë O'Neil 89"
+    assert [t["name"] for t in result.files["teams/payments/team.yml"]["teams"]] == ["payments-api", "payments-service", "payments-refunds"]
+    result.check_notes(("user zoe0, zoe1,", 'zoe9 and 80 more: "push_notification'))
 
 
 def test_push_is_not_replaced_by_sms_to_a_voice_number(tmp_path):
@@ -171,8 +185,8 @@ def test_oncall_chains_and_important_rules(tmp_path):
     assert result.steps("other") == [(["ann", "bob"], "2m"), (NAMES, "5m")]
     assert result.rules("ann") == ["email", "email 1m", "email low", "email 5m low"]
     assert "private-token" not in str(result.texts) and "Grafana OnCall: dee; tocsin: no one" in result.report
-    result.check_notes(("schedule external", "iCal"), ("schedule external", "no shifts"), ("schedule payday", "month"),
-                       ("schedule payday", "no shifts"), ("policy other", "round-robin"), ("policy other", "trigger_webhook"),
+    result.check_notes(("schedule external", "iCal"), ("schedule external, payday", "no shifts"), ("schedule payday", "month"),
+                       ("policy other", "round-robin"), ("policy other", "trigger_webhook"),
                        ("policy other", "resolve"), ("All steps", "important"), ("user ann", "phone_call"), ("user ann", "slack"))
 
 

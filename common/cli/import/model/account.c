@@ -203,25 +203,38 @@ const char *account_quote(const struct account *a, struct str text)
     return buf_take(&b, a->arena).p;
 }
 
+static struct import_note *find_or_add_note(struct account *a, const char *kind, struct str text)
+{
+    const char *scope = arena_fmt(a->arena, "%s note", kind).p;
+    const struct account_entry *e = find_entry(a, scope, text);
+    struct import_note *note;
+
+    if (e != NULL)
+        return e->object;
+    note = ARENA_NEW(a->arena, struct import_note);
+    *note = (struct import_note){.kind = kind, .text = arena_str(a->arena, text).p};
+    add_entry(a, scope, text, note);
+    LIST_ADD(a->arena, &a->notes, note);
+    return note;
+}
+
 void account_note(struct account *a, struct import_object *o, const char *fmt, ...)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    const char *line;
-    size_t prefix;
+    struct import_note *note;
     va_list ap;
 
-    if (o != NULL)
-        buf_add_fmt(&b, "%s %s: ", kinds[o->kind].word, o->name);
-    prefix = b.n;
     va_start(ap, fmt);
     buf_add_vfmt(&b, fmt, ap);
     va_end(ap);
+    note = find_or_add_note(a, o != NULL ? kinds[o->kind].word : "account", buf_str(&b));
+    if (o == NULL)
+        return;
+    buf_add_fmt(&b, " %s %s", note->kind, o->name);
     if (!account_claim(a, "note", buf_str(&b)))
         return;
-    line = arena_str(a->arena, buf_str(&b)).p;
-    LIST_ADD(a->arena, &a->notes, line);
-    if (o != NULL)
-        LIST_ADD(a->arena, &o->notes, line + prefix);
+    LIST_ADD(a->arena, &note->names, o->name);
+    LIST_ADD(a->arena, &o->notes, note->text);
 }
 
 /* ---- time zones ---- */

@@ -62,7 +62,7 @@ struct import_addresses {
 
 struct import_user {
     struct import_object o;
-    struct str login, zone;
+    struct str full_name, login, zone;
     bool admin;
     struct import_addresses emails, phones;
     LIST_OF(struct import_rule) rules;
@@ -176,6 +176,11 @@ struct import_team {
     struct import_policy *policy; /* For alerts that match no route. May be NULL. */
 };
 
+struct import_note { /* A text in the report, with all objects of one kind to which it applies. */
+    const char *kind, *text;
+    LIST_OF(const char *) names; /* Empty if the note is about the whole account. */
+};
+
 struct account {
     struct arena *arena;
     const char *service, *service_title; /* For example "oncall" and "Grafana OnCall". */
@@ -186,7 +191,7 @@ struct account {
     LIST_OF(struct import_schedule *) schedules;
     LIST_OF(struct import_policy *) policies;
     LIST_OF(struct import_route *) routes;
-    LIST_OF(const char *) notes; /* The notes of all objects. */
+    LIST_OF(struct import_note *) notes;
     struct account_entry *index;
 };
 

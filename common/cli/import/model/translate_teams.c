@@ -98,14 +98,25 @@ static void use_policy(struct import_team *team, struct import_policy *p)
     }
 }
 
+/* Services are often named after their team, whose name must then not appear twice. */
+static struct str subteam_name(struct arena *a, const struct import_route *r)
+{
+    const char *team = r->team->o.name, *service = r->o.name;
+
+    if (strcmp(team, service) == 0)
+        return arena_fmt(a, "%s-service", team);
+    if (str_contains(arena_fmt(a, "-%s-", service), arena_fmt(a, "-%s-", team)))
+        return str_from(service);
+    return arena_fmt(a, "%s-%s", team, service);
+}
+
 static void place_route(struct account *a, struct import_route *r)
 {
     if (r->team == NULL)
         r->team = team_of(a, r->policy);
     use_policy(r->team, r->policy);
     if (r->policy != r->team->policy || r->support_hours.n > 0)
-        r->subteam = account_new_name(a, IMPORT_TEAM,
-                                      arena_fmt(a->arena, "%s-%s", r->team->o.name, r->o.name));
+        r->subteam = account_new_name(a, IMPORT_TEAM, subteam_name(a->arena, r));
 }
 
 static void offer_as_default(struct import_team *team, struct import_policy *p)

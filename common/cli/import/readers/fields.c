@@ -180,6 +180,13 @@ struct import_user *read_user(struct reader *r, const struct json_view *o, const
                     login.n > 0 ? str_sub(login, 0, str_find_char(login, '@')) : name);
 
     u->login = login;
+    name = str_trim(name);
+    if (!full_name_is_valid(name))
+        account_note(
+            r->a, &u->o,
+            "The full name was left out, because it is too long or contains control characters.");
+    else if (!str_eq(name, login) && !str_eq_c(name, u->o.name))
+        u->full_name = name;
     u->zone = account_zone(r->a, &u->o, read_text(r, o, zone));
     (void)import_user_address(r->a, u, IMPORT_EMAIL, login);
     return u;
