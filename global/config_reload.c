@@ -176,6 +176,16 @@ static int check_node(const struct config_reload *r, struct err *err)
                    r->config_file, r->node);
 }
 
+static int check_editing(const struct config_reload *r, struct err *err)
+{
+    if (r->has_cluster || r->config->nodes_n <= 1 || !editing_is_on(&r->config->editing))
+        return 0;
+    return err_set(err, -EINVAL,
+                   "%s: editing requires a cluster, because edits are never replicated through "
+                   "edges; set --cluster.listen-address and --cluster.peer",
+                   r->config_file);
+}
+
 /* Test-renders the templates of one file's receivers, and adds a warning for each failure. */
 static void check_templates(struct config_reload *r, const struct global_config *part,
                             struct str text, struct config_report *report)
@@ -317,7 +327,7 @@ void config_reload_run(struct config_reload *r)
         load_again(r, &last_good, a) < 0)
         return;
     if (read_secret(r, a, &r->err) < 0 || load_access(r, a, &r->err) < 0 ||
-        check_node(r, &r->err) < 0) {
+        check_node(r, &r->err) < 0 || check_editing(r, &r->err) < 0) {
         global_config_unref(r->config);
         r->config = NULL;
         return;

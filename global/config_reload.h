@@ -12,6 +12,7 @@ struct zoneinfo;
 struct config_reload {
     /* Set by the caller. */
     const char *config_file, *storage_path, *node;
+    bool has_cluster;
 
     /* The result of config_reload_run. The caller may take these and set them to zero. */
     struct global_config *config; /* NULL if the configuration was rejected. */

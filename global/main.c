@@ -278,8 +278,10 @@ int main(int argc, char **argv)
     s.copy = history_copy_new(&(struct history_copy_options){
         .directory = s.daemon.storage_path, .node = s.node, .config_file = s.config_file});
     s.repeats = history_repeats_new();
-    s.reload = (struct config_reload){
-        .config_file = s.config_file, .storage_path = s.daemon.storage_path, .node = s.node};
+    s.reload = (struct config_reload){.config_file = s.config_file,
+                                      .storage_path = s.daemon.storage_path,
+                                      .node = s.node,
+                                      .has_cluster = s.cluster.listen_address[0] != '\0'};
     r = daemon_run(&s.daemon, &program);
     reports_free(s.reports);
     global_config_unref(s.active);

@@ -10,6 +10,9 @@
 #include "global/core/api/bulk_actions.h"
 #include "global/core/api/routes.h"
 #include "global/core/config/config.h"
+#include "global/core/edits/edit_sync.h"
+#include "global/core/edits/edit_table.h"
+#include "global/core/edits/overruled.h"
 #include "global/core/federation/federation_metrics.h"
 #include "global/core/federation/ingest.h"
 #include "global/core/federation/mirror_exchange.h"
@@ -19,9 +22,11 @@
 #include "global/core/handover/absence_notices.h"
 #include "global/core/handover/shift_notices.h"
 #include "global/core/health/contact_alarms.h"
+#include "global/core/health/edit_alarms.h"
 #include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/health/missed_alerts.h"
+#include "global/core/health/missing_users.h"
 #include "global/core/health/oncall_gaps.h"
 #include "global/core/health/reload_removals.h"
 #include "global/core/health/safety_net.h"
@@ -53,6 +58,7 @@
 #include "global/core/node/stored_versions.h"
 #include "global/core/oncall/reload_notices.h"
 #include "global/core/oncall/user_notices.h"
+#include "global/core/overlay/overlay.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/duplicate_mark.h"
 #include "global/core/paging/followups.h"
@@ -95,12 +101,16 @@
 
 /* ---- inputs ---- */
 
+static void on_edits_changed(struct global *g, bool is_recent, struct out *out);
+
 static bool restore_meta(struct global *g, const struct row_op *row)
 {
     struct json_object *o = NULL;
     struct str uuid = STR_EMPTY;
     bool ok = true;
 
+    if (str_starts(row->key, STR(EDIT_ROW_PREFIX)))
+        return edit_table_restore(g, row->value);
     if (json_parse_object(row->value, &o, NULL) < 0)
         return false;
     if (str_eq_c(row->key, "directives")) {
@@ -111,6 +121,8 @@ static bool restore_meta(struct global *g, const struct row_op *row)
             memcpy(g->uuid, uuid.p, uuid.n);
     } else if (str_eq_c(row->key, "clock")) {
         ok = clocks_restore(g, o);
+    } else if (str_eq_c(row->key, EDIT_SYNC_ROW)) {
+        edit_sync_restore(g);
     } else if (str_eq_c(row->key, SHIFT_NOTICES_ROW)) {
         ok = shift_notices_restore(g, o);
     } else if (str_eq_c(row->key, ABSENCE_NOTICES_ROW)) {
@@ -132,6 +144,9 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
 {
     bool ok;
 
+    /* The edits come first, so that incidents are restored with the policies that they had. */
+    if (row->kind != GLOBAL_ROW_META && edit_table_has_changed(g))
+        on_edits_changed(g, false, out);
     switch (row->kind) {
     case GLOBAL_ROW_META:
         ok = restore_meta(g, row);
@@ -186,6 +201,8 @@ static void record_config(const struct global *g, const char *cause, struct out 
 
 static void on_start(struct global *g, const struct engine_start *start, struct out *out)
 {
+    if (edit_table_has_changed(g))
+        on_edits_changed(g, false, out);
     g->context.started = true;
     g->context.started_mono_ms = g->context.now.mono_ms;
     g->context.fresh = start->fresh;
@@ -193,6 +210,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     g->context.crashed = !start->clean && !start->fresh;
     memcpy(g->context.boot, start->boot, sizeof(g->context.boot));
     put_node(g, start, out);
+    edit_sync_start(g, out);
     user_notices_start(g);
     streams_start(g);
     members_start(g);
@@ -229,24 +247,45 @@ static void on_schedules_changed(struct global *g)
     absence_notices_recheck(g);
 }
 
-static void on_config(struct global *g, struct global_config *config, struct out *out)
+/* Activates the files of `config` with the current edits. The previous configuration stays valid
+ * until the engine step ends. */
+static void activate(struct global *g, struct global_config *config, bool notifies, struct out *out)
 {
     struct global_config *old = g->context.config;
 
-    g->context.config = config;
+    g->context.config = edit_table_apply(g, config);
     g->context.configs++;
-    g->context.configured_mono_ms = g->context.now.mono_ms;
-    reload_notices_send(g, old, out);
+    if (notifies)
+        reload_notices_send(g, old, out);
     incident_on_config(g, old, out);
     inhibitions_on_config(g);
     on_schedules_changed(g);
+    global_retire_config(g, old);
+}
+
+static void on_edits_changed(struct global *g, bool is_recent, struct out *out)
+{
+    const struct global_config *old = g->context.config;
+
+    activate(g, g->context.config, is_recent, out);
+    if (g->context.started)
+        missing_users_on_config(g, old, out);
+}
+
+static void on_config(struct global *g, struct global_config *config, struct out *out)
+{
+    const struct global_config *old = g->context.config;
+
+    g->context.reloads++;
+    g->context.configured_mono_ms = g->context.now.mono_ms;
+    activate(g, config, true, out);
     job_heartbeats_config(g);
     if (g->context.started) {
         file_alarms_on_config(g, old, out);
-        reload_removals_record(old, config, out);
+        reload_removals_record(config_of_files(old), config, out);
         stored_versions_put(old->stored_versions, config->stored_versions, out);
     }
-    global_retire_config(g, old);
+    global_config_unref(config);
     if (g->context.started)
         record_config(g, "reload", out);
 }
@@ -296,6 +335,8 @@ static void begin_step(struct global *g, struct now now, struct out *out)
     global_cluster_begin(g, out);
     if (!g->context.started)
         return;
+    if (!g->context.dry_run)
+        config_follow_lock_outs(g->context.config);
     /* This process was stalled, so restart the silence timers instead of blaming the senders. */
     if (g->context.now.mono_ms - g->wake_mono_ms > STALL_MS) {
         g->context.caught_up_mono_ms = now.mono_ms + CATCH_UP_MS;
@@ -323,6 +364,9 @@ static int64_t run_background(struct global *g, struct out *out)
     if (g->context
             .dry_run) /* The remaining checks look for failures, which a dry run does not have. */
         return wake;
+    wake = min_i64(wake, edit_sync_run(g, out));
+    g->context.awaits_edits = edits_are_awaited(g);
+    wake = min_i64(wake, overruled_notices_run(g, out));
     split_watch_run(g);
     wake = min_i64(wake, stream_relay_run(g));
     wake = min_i64(wake, unreachable_run(g, out));
@@ -334,6 +378,7 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, node_status_check_silent(g, out));
     wake = min_i64(wake, clocks_run(g, out));
     wake = min_i64(wake, file_alarms_run(g, out));
+    wake = min_i64(wake, edit_alarms_run(g, out));
     wake = min_i64(wake, safety_net_run(g, out));
     wake = min_i64(wake, missed_alerts_run(g, out));
     wake = min_i64(wake, status_run(g, out));
@@ -353,11 +398,13 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
     wake = min_i64(wake, recovery_step(g, out));
-    if (!g->context.dry_run)
-        wake = min_i64(wake, oncall_gaps_run(g, out));
-    wake = min_i64(wake, shift_watch_run(g));
-    wake = min_i64(wake, shift_notices_run(g, out));
-    wake = min_i64(wake, absence_notices_run(g, out));
+    if (!g->context.awaits_edits) {
+        if (!g->context.dry_run)
+            wake = min_i64(wake, oncall_gaps_run(g, out));
+        wake = min_i64(wake, shift_watch_run(g));
+        wake = min_i64(wake, shift_notices_run(g, out));
+        wake = min_i64(wake, absence_notices_run(g, out));
+    }
     opt_outs_step(g, out);
     return min_i64(wake, node_status_publish(g, out));
 }
@@ -505,6 +552,8 @@ static const struct global_events events = {
     .add_button_findings = slack_socket_findings,
     .on_relay_request = stream_relay_on_request,
     .on_relay_response = stream_relay_on_response,
+    .on_edits_message = edit_sync_on_message,
+    .on_edits_changed = on_edits_changed,
     .write_job_heartbeats = job_heartbeats_write,
     .on_job_heartbeats = job_heartbeats_merge,
     .on_overrides_changed = on_schedules_changed,
@@ -530,6 +579,9 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->mirrors = mirrors_new();
     m->mirror_kind_states = mirror_kind_states_new(g);
     m->cluster = global_cluster_new(&options->cluster);
+    m->edit_table = edit_table_new();
+    m->edit_sync = edit_sync_new();
+    m->overruled_notices = overruled_notices_new();
     m->incidents = incidents_new();
     m->throttle = throttle_new();
     m->recovery_buffer = recovery_buffer_new();
@@ -552,6 +604,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->snitch = global_snitch_new();
     m->oncall_gaps = oncall_gaps_new();
     m->file_alarms = file_alarms_new();
+    m->edit_alarms = edit_alarms_new();
     m->safety_net = safety_net_new();
     m->missed_alerts = missed_alerts_new();
     m->self_check = self_check_new();
@@ -597,6 +650,7 @@ static void free_modules(struct global *g)
     self_check_free(g);
     oncall_gaps_free(g);
     file_alarms_free(g);
+    edit_alarms_free(g);
     safety_net_free(g);
     missed_alerts_free(g);
     global_snitch_free(g);
@@ -619,6 +673,9 @@ static void free_modules(struct global *g)
     recovery_buffer_free(g);
     throttle_free(g);
     incidents_free(g);
+    free(node_modules(g)->overruled_notices);
+    edit_sync_free(g);
+    edit_table_free(g);
     global_cluster_free(g);
     mirror_kind_states_free(g);
     mirrors_free(g);

@@ -27,9 +27,10 @@ COMPONENTS = {
                     "template/defaults template integrations integrations/services receivers route config alerts group notify monitoring "
                     "api api/overview access web")),
     "edge/core": (SHARED, "config node spool uplink alerts cluster standby relay standby_api health senders sender_alerts api ."),
-    "global/core": (SHARED, ("config/settings config delegation node sites replication oncall silences incident firings paging inhibition "
+    "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall edits silences incident firings "
+                             "paging inhibition "
                              "handover lifecycle standby health status federation webhooks preview report listing directory access "
-                             "schedules api .")),
+                             "schedules edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),

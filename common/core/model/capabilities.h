@@ -13,6 +13,7 @@ enum capability {
     CAN_MESSAGE_LINKS = 128, /* The node accepts link keys that name their message. */
     CAN_PARTIAL_MIRRORS = 256,
     CAN_LEAVE_SUPPRESSED = 512, /* Suppressed alerts do not keep an incident open (M9). */
+    CAN_EDITS = 1024,
 };
 
 struct json_object;

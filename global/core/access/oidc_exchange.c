@@ -49,12 +49,12 @@ static uint64_t settings_hash(const struct global *g)
 
 static const struct json_view *cached(const struct global *g, const struct oidc_document *d)
 {
-    return oidc_document_get(d, node_context(g)->configs, node_now(g).mono_ms);
+    return oidc_document_get(d, node_context(g)->reloads, node_now(g).mono_ms);
 }
 
 static void cache(const struct global *g, struct oidc_document *d, struct str text)
 {
-    oidc_document_set(d, text, node_context(g)->configs, node_now(g).mono_ms);
+    oidc_document_set(d, text, node_context(g)->reloads, node_now(g).mono_ms);
 }
 
 /* ---- beginning and ending ---- */

@@ -1,14 +1,16 @@
-/* Determines which teams use a schedule, and who may change its overrides. */
+/* Determines who may change a schedule and its overrides. */
 #pragma once
 
 #include "common/core/engine/engine.h"
+#include "global/core/config/permissions.h"
+#include "global/core/overlay/schedule_teams.h"
 
 struct global;
-struct schedule;
-struct team;
 
-/* Returns whether one of the team's own roles, or a step of its policy, names the schedule. */
-bool schedule_is_used_by(const struct schedule *s, const struct team *t);
+/* Returns NULL if the user has the role for a team that owns the schedule, and otherwise the first
+ * such team. */
+const struct team *schedule_missing_team(const struct global_config *c, const struct schedule *s,
+                                         struct subject user, enum role role);
 /* Returns why the user may not create or cancel overrides of the schedule, or "" if they may. */
 struct str override_denial(const struct global *g, const struct engine_request *r,
                            const struct schedule *s, struct arena *a);

@@ -5,6 +5,8 @@
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/api/alerts_overview_api.h"
 #include "global/core/config/config.h"
+#include "global/core/edits/edit_sync.h"
+#include "global/core/edits/edit_table.h"
 #include "global/core/federation/federation_metrics.h"
 #include "global/core/handover/absence_notices.h"
 #include "global/core/handover/shift_notices.h"
@@ -65,6 +67,8 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     pushover_receipts_metrics(g, m);
     oncall_gaps_metrics(g, m);
     file_alarms_metrics(g, m);
+    edit_table_metrics(g, m);
+    edit_sync_metrics(g, m);
     safety_net_metrics(g, m);
     status_metrics(g, m);
     incident_metrics(g, m);

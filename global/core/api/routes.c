@@ -28,6 +28,7 @@
 #include "global/core/directory/people_api.h"
 #include "global/core/directory/profile_api.h"
 #include "global/core/directory/teams_api.h"
+#include "global/core/edits_api/edits_api.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident_table.h"
@@ -147,6 +148,12 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/tests/{id}", VIEW, "user.show", LINK, test_page_link),
     ROUTE("POST", "/api/v1/tests/{id}/ack", VIEW, "page.test", LINK, test_page_link),
     ROUTE("POST", "/api/tocsin/v1/receivers/retest", RELOAD, "receiver.retest", 0, retest_post),
+
+    /* The handlers check who owns the setting, and audit the changes. */
+    ROUTE("GET", "/api/v1/edits", VIEW, "edit.list", 0, edits_list),
+    ROUTE("GET", "/api/v1/edits/{kind}/{name}/{setting}", VIEW, "edit.show", ENDPOINT_SLASHES, edit_get),
+    ROUTE("PUT", "/api/v1/edits/{kind}/{name}/{setting}", VIEW, "edit.save", ENDPOINT_SLASHES | UNAUDITED, edit_put),
+    ROUTE("DELETE", "/api/v1/edits/{kind}/{name}/{setting}", VIEW, "edit.reset", ENDPOINT_SLASHES | UNAUDITED, edit_delete),
 
     ROUTE("GET", "/api/v1/silences", VIEW, "silence.list", POLLED, global_silences_overview),
     ROUTE("POST", "/api/v1/silences/preview", OWN_TEAM, "silence.preview", UNAUDITED, global_silences_preview),

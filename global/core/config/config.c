@@ -7,6 +7,7 @@
 #include "global/core/config/logins.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/sections.h"
+#include "global/core/config/written_value.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -93,6 +94,11 @@ static const struct config_field fields[] = {
         "Roles, API tokens and single sign-on. If this section is present, only users and accounts "
         "can log in, and their roles limit what they can do.",
         .section = &access_section, .parse = parse_access),
+    KEY(editing, SECTION,
+        "Settings that people can change in the web interface or with the API. An edit overrides "
+        "the file's value until it is reset. Editing requires `access`, and a cluster if there are "
+        "several global nodes.",
+        .section = &editing_section),
     KEY_WHOLE(user_files, CUSTOM,
               "Files that each contain a `users` list with further users. Paths are relative to "
               "this file, and file names can contain wildcards, as in `users/*.yml`.",
@@ -244,12 +250,45 @@ void global_loader_check(struct global_loader *l, int teams_line)
     urgency_check(l);
 }
 
+void global_loader_note_origins(struct global_loader *l, const struct yaml_node *root)
+{
+    struct arena *a = l->base.arena;
+
+    if (l->base.errors->n > 0)
+        return;
+    for (size_t i = 0; i < l->c->users_n; i++) {
+        struct person *p = unconst(&l->c->users[i]);
+
+        p->file = l->file;
+        p->written_rules =
+            written_value_json(yaml_find(yaml_find(root, "users")->items[i], "notify"), NULL, a);
+    }
+    for (size_t i = 0; i < l->c->schedules_n; i++) {
+        struct schedule *s = unconst(&l->c->schedules[i]);
+
+        s->file = l->file;
+        s->written_layers = written_value_json(
+            yaml_find(yaml_find(root, "schedules")->items[i], "layers"), NULL, a);
+    }
+    for (size_t i = 0; i < l->c->policies_n; i++) {
+        struct policy *p = unconst(&l->c->policies[i]);
+
+        p->written =
+            written_value_json(yaml_find(root, "escalation_policies")->items[i], "name", a);
+    }
+}
+
 static void load(struct global_loader *l, const struct yaml_node *root)
 {
     const struct yaml_node *teams = yaml_find(root, "teams");
 
     am_global_load(&l->base, NULL, &l->c->global);
     config_load(&l->base, root, &global_section, l->c);
+    global_loader_note_origins(l, root);
+    if (editing_is_on(&l->c->editing) && l->c->access == NULL)
+        config_error(&l->base, yaml_find(root, "editing")->line,
+                     "editing requires an \"access\" section, because roles determine who can edit "
+                     "a setting");
     if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
         config_error(&l->base, yaml_find(root, "globals")->line,
                      "cluster.secret_file is required with more than one global node, because the "
@@ -417,7 +456,9 @@ void global_config_unref(struct global_config *c)
     assert(c->refs > 0);
     if (--c->refs > 0)
         return;
-    if (c->root_part != NULL)
+    if (c->unedited != NULL)
+        global_config_unref(c->unedited);
+    else if (c->root_part != NULL)
         clear_combination(c);
     else
         clear_part(c);

@@ -22,6 +22,7 @@
 #include "global/core/config/people.h"
 #include "global/core/config/settings/access_config.h"
 #include "global/core/config/settings/buttons_config.h"
+#include "global/core/config/settings/editing_config.h"
 #include "global/core/config/settings/history_config.h"
 #include "global/core/config/settings/pagerduty_config.h"
 #include "global/core/config/settings/profiles_config.h"
@@ -77,6 +78,8 @@ struct policy {
     uint64_t repeat;        /* Number of additional rounds after the first. */
     int64_t ack_timeout_ms; /* 0 if acks never expire. */
     enum on_exhausted on_exhausted;
+    struct str written;     /* The policy without its name, as JSON. */
+    struct str edited_team; /* The team whose edit this policy is, or "" if a file defines it. */
     int line;
 };
 
@@ -102,7 +105,8 @@ struct team {
     /* The file that declares the team, and the file that configures it. They differ only for a
      * delegated team. NULL stands for global.yml. */
     const struct config_file *declared_in, *file;
-    const struct policy *policy;   /* The team's policy or its nearest ancestor's. Never NULL. */
+    const struct policy *policy; /* The team's policy or its nearest ancestor's. Never NULL. */
+    bool inherits_policy;
     const struct team_role *roles; /* Excludes inherited roles, which team_role() finds. */
     size_t roles_n;
     struct str_list members; /* Login names. */
@@ -158,6 +162,14 @@ struct global_config {
     struct config_file *const *files;
     size_t files_n;
     struct global_config *root_part; /* global.yml alone, or NULL if this is not a combination. */
+    /* If edits apply, the snapshot of the files, and the edits. See overlay/overlay.h. A member
+     * that points to a user, a schedule, a policy or a team must be added to
+     * overlay/snapshot_copy.c. */
+    struct global_config *unedited;
+    const struct applied_edit *edits;
+    size_t edits_n;
+    struct editing_config editing;
+    uint64_t lock_outs; /* Counts the calls of config_lock_out_removed. */
     /* The last good versions for the database (node/stored_versions.h). Set by the daemon. */
     struct str stored_versions;
     struct am_global global;
@@ -216,6 +228,12 @@ struct global_config {
     struct arena *arena; /* Holds all data except the regexes and the templates. */
     unsigned refs;
 };
+
+/* Returns the configuration without edits. */
+static inline const struct global_config *config_of_files(const struct global_config *c)
+{
+    return c->unedited != NULL ? c->unedited : c;
+}
 
 /* Schema of the whole file, used to generate the reference document. */
 extern const struct config_section global_section;

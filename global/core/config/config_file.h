@@ -18,6 +18,7 @@ enum config_file_state {
 
 struct config_file {
     struct str name; /* The path relative to global.yml, which is the same on all nodes. */
+    size_t index;    /* Index in global_config.files. */
     bool has_only_users;
     const struct config_file *parent; /* The team file that delegates to this one, or NULL. */
     const struct team *team;          /* The delegated team. For a user file, the root team. */
@@ -30,6 +31,17 @@ struct config_file {
     struct global_config *part;
     int64_t templates_ready_mono_us; /* See struct receiver_integration. The engine changes it. */
 };
+
+/* Returns whether a file may use the names that another file defines. NULL stands for global.yml.
+ */
+static inline bool config_file_sees(const struct config_file *from, const struct config_file *other)
+{
+    if (other != NULL && other->has_only_users)
+        other = other->parent;
+    while (from != NULL && from != other)
+        from = from->parent;
+    return from == other;
+}
 
 static inline const char *config_file_state_name(enum config_file_state s)
 {

@@ -29,6 +29,8 @@ struct person {
     struct user user;
     const struct user_rule *rules; /* At least one, unless is_missing is set. */
     size_t rules_n;
+    struct str written_rules;       /* As JSON. */
+    const struct config_file *file; /* NULL for global.yml. */
     /* Arbitrary string from which the user's secret calendar URL is derived. See
      * api/calendar_feed.h. */
     struct str calendar;
@@ -104,6 +106,8 @@ struct schedule {
     /* At least one. The last layer that has a person on call takes precedence. */
     const struct schedule_layer *layers;
     size_t layers_n;
+    struct str written_layers;           /* As JSON. */
+    const struct config_file *file;      /* NULL for global.yml. */
     struct named_interval intended_gaps; /* Times at which a gap is not reported. */
     struct str calendar; /* Arbitrary string from which the secret calendar URL is derived. */
     int line;

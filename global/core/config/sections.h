@@ -37,6 +37,8 @@ void global_loader_begin(struct global_loader *l, enum matcher_mode mode,
 /* Loads global.yml with an initialized loader. On failure, the caller must still release l->c. */
 MUST_CHECK int global_loader_load_root(struct global_loader *l, struct str text,
                                        struct config_report *report);
+/* Records the file of each parsed user and schedule, and the values that edits can replace. */
+void global_loader_note_origins(struct global_loader *l, const struct yaml_node *root);
 /* Validates and links all sections after they have been parsed. `teams_line` may be 0. */
 void global_loader_check(struct global_loader *l, int teams_line);
 uint64_t global_config_hash_owners(const struct global_config *c);

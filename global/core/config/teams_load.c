@@ -258,7 +258,8 @@ static void inherit_policies(struct global_loader *l)
 
         if (t->parent == NULL)
             continue;
-        if (t->policy == NULL)
+        t->inherits_policy = t->policy == NULL;
+        if (t->inherits_policy)
             t->policy = t->parent->policy;
         l->misplaced[t->index] |= is_own(l, t->parent) && l->misplaced[t->parent->index];
     }

@@ -91,7 +91,7 @@ static struct config_file *add_file(struct tree *t, struct str name, struct str 
 {
     struct config_file *f = ARENA_NEW(t->arena, struct config_file);
 
-    *f = (struct config_file){.name = name, .parent = parent};
+    *f = (struct config_file){.name = name, .index = t->files.n, .parent = parent};
     config_report_init(&f->report, shown);
     *VEC_PUSH(&t->files) = f;
     return f;

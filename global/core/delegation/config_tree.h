@@ -55,4 +55,7 @@ void config_tree_write_versions(struct buf *b, const struct global_config *c,
  * removed. Returns their number. */
 size_t config_lock_out_removed(struct global_config *active, struct str text);
 
+/* Returns whether the receiver has credentials, and a template chooses the host that gets them. */
+bool receiver_exposes_credentials(const struct receiver *r);
+
 extern const struct config_section team_file_section, user_file_section;

@@ -157,7 +157,7 @@ static void examine_setting(const struct config_field *f, struct str text, void 
     }
 }
 
-static bool exposes_credentials(const struct receiver *r)
+bool receiver_exposes_credentials(const struct receiver *r)
 {
     for (size_t i = 0; i < r->n; i++) {
         struct exposure e = {.has_credential = r->v[i].integration == &integration_sns};
@@ -179,7 +179,7 @@ void credentials_check_users(struct load *d)
         for (size_t k = 0; k < p->rules_n; k++) {
             const struct receiver *r = p->rules[k].receiver;
 
-            if (receivers_find(own, r->name) != r && exposes_credentials(r))
+            if (receivers_find(own, r->name) != r && receiver_exposes_credentials(r))
                 config_error(&d->l.base, p->rules[k].line,
                              "user \"" STR_FMT "\" cannot use receiver \"" STR_FMT "\", because it "
                              "has credentials and its host comes from a template; define the user "

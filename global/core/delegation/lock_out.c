@@ -162,6 +162,7 @@ size_t config_lock_out_removed(struct global_config *active, struct str text)
     const struct yaml_node *root = parse(text, a);
     size_t n = 0;
 
+    active->lock_outs++;
     for (size_t i = 0; yaml_find(root, "teams") != NULL && i < active->root_part->users_n; i++) {
         struct person *p = unconst(&active->root_part->users[i]);
 

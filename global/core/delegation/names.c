@@ -50,17 +50,6 @@ static struct defined_name *find(const struct tree *t, struct str key)
 
 /* ---- lookups ---- */
 
-static bool is_visible(const struct defined_name *name, const struct config_file *from)
-{
-    const struct config_file *scope = name->file;
-
-    if (scope != NULL && scope->has_only_users)
-        scope = scope->parent;
-    while (from != NULL && from != scope)
-        from = from->parent;
-    return from == scope;
-}
-
 static const struct policy *find_policy_above(const struct load *d, struct str name)
 {
     for (const struct config_file *f = d->l.file->parent; f != NULL; f = f->parent) {
@@ -80,7 +69,7 @@ const void *names_find_elsewhere(struct global_loader *l, enum name_kind kind, s
     if (kind == NAME_POLICY)
         return l->file != NULL ? find_policy_above(d, name) : NULL;
     found = find(d->tree, key_of(kind, name, d->tree->arena));
-    return found != NULL && is_visible(found, l->file) ? found->item : NULL;
+    return found != NULL && config_file_sees(l->file, found->file) ? found->item : NULL;
 }
 
 const void *names_assume(struct global_loader *l, enum name_kind kind, struct str name, int line)

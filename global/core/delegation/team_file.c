@@ -86,6 +86,7 @@ static struct team_file *load_keys(struct load *d, const struct yaml_node *root,
     f->part = *d->l.c;
     d->l.c = &f->part;
     config_load(&d->l.base, root, section, f);
+    global_loader_note_origins(&d->l, root);
     return f;
 }
 
@@ -241,6 +242,7 @@ void team_file_load(struct load *d, const struct yaml_node *root, struct team *t
     team->support_hours = f->team.support_hours;
     if (f->team.policy != NULL) {
         team->policy = f->team.policy;
+        team->inherits_policy = false;
         team_check_policy(&d->l, team, line_of(root, "escalation_policy"));
     } else if (d->l.base.errors->n == 0) {
         config_error(&d->l.base, line_of(root, "escalation_policy"), "escalation_policy is empty");

@@ -171,7 +171,8 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     json_put_i64(w, "corrected_ms", clocks_corrected_ms(g));
     wire_put_position(w, &s->stored);
     JSON_PUT(w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
-             KV("released", node_context(g)->handed_over), KV("edges", (uint64_t)stream_count(g)));
+             kv_bool("released", node_context(g)->handed_over || node_context(g)->awaits_edits),
+             KV("edges", (uint64_t)stream_count(g)));
     json_put_flag(w, "vacant", duty_is_vacant(g, s));
     json_put_flag(w, "short_lease", duty_offers_short_lease(s));
     ingest_put_kinds(w);

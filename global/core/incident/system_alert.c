@@ -34,10 +34,11 @@ bool system_alert_local(const struct system_alert *s)
 const struct team *system_alert_team(const struct global_config *c, struct labels labels)
 {
     struct str name = labels_get(labels, STR("alertname"));
-    bool names_team = str_eq_c(name, ONCALL_GAP_ALERTNAME) ||
-                      str_eq_c(name, FILE_REJECTED_ALERTNAME) ||
-                      str_eq_c(name, USER_MISSING_ALERTNAME) ||
-                      str_eq_c(name, FILE_MISMATCH_ALERTNAME) || str_eq_c(name, MISSED_ALERTNAME);
+    bool names_team =
+        str_eq_c(name, ONCALL_GAP_ALERTNAME) || str_eq_c(name, FILE_REJECTED_ALERTNAME) ||
+        str_eq_c(name, USER_MISSING_ALERTNAME) || str_eq_c(name, EDIT_CONFLICT_ALERTNAME) ||
+        str_eq_c(name, EDIT_UNUSABLE_ALERTNAME) || str_eq_c(name, FILE_MISMATCH_ALERTNAME) ||
+        str_eq_c(name, MISSED_ALERTNAME);
     const struct team *t =
         names_team ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
 

@@ -8,6 +8,8 @@
 #define FILE_REJECTED_ALERTNAME "TocsinTeamFileRejected"
 #define FILE_MISMATCH_ALERTNAME "TocsinTeamFileMismatch"
 #define USER_MISSING_ALERTNAME "TocsinUserMissing"
+#define EDIT_CONFLICT_ALERTNAME "TocsinEditConflict"
+#define EDIT_UNUSABLE_ALERTNAME "TocsinEditUnusable"
 #define NOT_PAGED_ALERTNAME "TocsinAlertNotPaged"
 #define MISSED_ALERTNAME "TocsinAlertsMissed"
 /* The rule names of the incidents of job heartbeats. */

@@ -96,6 +96,10 @@ struct global_events {
     /* A message of the relay has arrived. Each returns false if the message is malformed. */
     bool (*on_relay_request)(struct global *g, struct str node, struct str text, struct out *out);
     bool (*on_relay_response)(struct global *g, struct str node, struct str text, struct out *out);
+    /* A message about edits has arrived. Returns false if it is malformed. */
+    bool (*on_edits_message)(struct global *g, struct str node, struct str text, struct out *out);
+    /* Replaces the configuration. If `is_recent`, the people whose shifts change are notified. */
+    void (*on_edits_changed)(struct global *g, bool is_recent, struct out *out);
     /* Writes at most `room` bytes of job heartbeats into this node's status mirror. */
     void (*write_job_heartbeats)(struct global *g, struct json_writer *w, size_t room);
     /* Another node's status mirror has arrived. Its body may contain job heartbeats. */

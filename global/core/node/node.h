@@ -15,7 +15,8 @@ struct node_context {
      * sites/clock_skew.h. */
     struct now now;
     struct global_config *config; /* Owned. NULL before the first ENGINE_CONFIG. */
-    uint64_t configs;             /* Number of configurations loaded so far. */
+    uint64_t configs;             /* Number of configurations so far, from files or edits. */
+    uint64_t reloads;             /* The same without edits. */
     struct secret_files *files;   /* NULL before the first ENGINE_FILES. */
     struct engine_health health;
     const struct global_events *events;
@@ -41,6 +42,7 @@ struct node_context {
     bool fresh;     /* The process started with an empty database. */
     bool regressed; /* The database may be out of date, for example because it is a backup. */
     bool crashed;   /* The previous process did not shut down cleanly, or its database was lost. */
+    bool awaits_edits; /* See edits_are_awaited. The node takes no paging duty and sends no page. */
     /* The node is shutting down and has stopped waiting for responses from receivers. */
     bool drain_expired;
     /* The node is shutting down and has released paging duty to the next node (shutdown.h). */
@@ -74,6 +76,11 @@ struct node_modules {
     struct mirrors *mirrors;
     struct mirror_kind_states *mirror_kind_states;
     struct global_cluster *cluster;
+
+    /* edits/ */
+    struct edit_table *edit_table;
+    struct edit_sync *edit_sync;
+    struct overruled_notices *overruled_notices;
 
     /* incident/ */
     struct incidents *incidents;
@@ -110,6 +117,7 @@ struct node_modules {
     struct snitch *snitch;
     struct oncall_gaps *oncall_gaps;
     struct file_alarms *file_alarms;
+    struct edit_alarms *edit_alarms;
     struct safety_net *safety_net;
     struct missed_alerts *missed_alerts;
     struct self_check *self_check;

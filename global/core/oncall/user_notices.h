@@ -17,6 +17,7 @@
 
 /* The reasons for a notice, which templates see as the notification's reason. */
 #define USER_NOTICE_SILENCE "silence"
+#define USER_NOTICE_EDIT "edit"
 #define USER_NOTICE_ON_CALL "on call"
 #define USER_NOTICE_NO_ANSWER "no answer"
 

@@ -154,6 +154,8 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
 {
     struct str winner;
 
+    if (node_context(g)->awaits_edits)
+        return false;
     if (i->system != NULL)
         return !node_context(g)->stopping && has_caught_up(g, i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {

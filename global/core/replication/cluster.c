@@ -15,6 +15,7 @@
 #include "global/core/sites/paging_duty_lease.h"
 
 #define RELAY_PURPOSE STR("relay")
+#define EDITS_PURPOSE STR("edits")
 
 static const char *const rejection_names[CLUSTER_REJECTIONS] = {[CLUSTER_REJECTED_MALFORMED] =
                                                                     "form",
@@ -200,6 +201,16 @@ bool global_cluster_send_relay(struct global *g, struct str node, enum cluster_m
            send_to(g, node, (struct cluster_message){.kind = kind, .incident = buf_str(&sealed)});
 }
 
+bool global_cluster_send_edits(struct global *g, struct str node, struct str text)
+{
+    struct buf sealed CLEARED = BUF_EMPTY;
+
+    return aead_encrypt(&sealed, node_config(g)->secret, EDITS_PURPOSE, text) &&
+           send_to(g, node,
+                   (struct cluster_message){.kind = CLUSTER_MESSAGE_EDITS,
+                                            .incident = buf_str(&sealed)});
+}
+
 /* ---- incoming messages ---- */
 
 static void reject_message(struct global *g, enum cluster_rejection why, const char *text,
@@ -222,6 +233,15 @@ static void receive_relay(struct global *g, const struct cluster_message *w, str
               ? node_events(g)->on_relay_response(g, w->node, buf_str(&text), out)
               : node_events(g)->on_relay_request(g, w->node, buf_str(&text), out)))
         reject_message(g, CLUSTER_REJECTED_MALFORMED, "invalid message about relayed alerts", out);
+}
+
+static void receive_edits(struct global *g, const struct cluster_message *w, struct out *out)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+
+    if (!aead_decrypt(&text, node_config(g)->secret, EDITS_PURPOSE, w->incident) ||
+        !node_events(g)->on_edits_message(g, w->node, buf_str(&text), out))
+        reject_message(g, CLUSTER_REJECTED_MALFORMED, "invalid message about edits", out);
 }
 
 static void dispatch_message(struct global *g, const struct cluster_message *w, struct out *out)
@@ -255,6 +275,9 @@ static void dispatch_message(struct global *g, const struct cluster_message *w, 
     case CLUSTER_MESSAGE_RELAY_ASK:
     case CLUSTER_MESSAGE_RELAY:
         receive_relay(g, w, out);
+        break;
+    case CLUSTER_MESSAGE_EDITS:
+        receive_edits(g, w, out);
         break;
     case CLUSTER_MESSAGE_TEST_PAGE:
         node_events(g)->on_test_page(g, w->since, w->upto == 1);

@@ -88,4 +88,7 @@ void global_cluster_send_test_page(struct global *g, uint64_t id, bool confirmed
 bool global_cluster_send_relay(struct global *g, struct str node, enum cluster_message_kind kind,
                                struct str text);
 
+/* Sends a message about edits (edits/edit_sync.h). Returns false if the node cannot be reached. */
+bool global_cluster_send_edits(struct global *g, struct str node, struct str text);
+
 void global_cluster_metrics(const struct global *g, struct metrics *m);

@@ -28,7 +28,8 @@ enum cluster_message_kind {
     CLUSTER_MESSAGE_RELAY_ASK,
     CLUSTER_MESSAGE_RELAY,
     /* The test page whose ID is `since` was sent, or was confirmed if `upto` is 1. */
-    CLUSTER_MESSAGE_TEST_PAGE
+    CLUSTER_MESSAGE_TEST_PAGE,
+    CLUSTER_MESSAGE_EDITS /* Carries an encrypted message of edits/edit_sync.h in `incident`. */
 };
 
 struct cluster_message {

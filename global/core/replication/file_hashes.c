@@ -175,7 +175,7 @@ static void hash_own_config(const struct global *g, struct file_hashes *t)
 {
     const struct global_config *c = node_config(g);
 
-    t->configs = node_context(g)->configs;
+    t->configs = node_context(g)->reloads;
     t->logins_hash = node_context(g)->health.logins.hash;
     t->key = keyed_hash(g, 0);
     t->config = (struct config_hashes){
@@ -313,7 +313,7 @@ static bool any_node_has_files(const struct file_hashes *t)
 static int64_t step(struct global *g, struct out *out)
 {
     struct file_hashes *t = state_of(g);
-    bool changed = t->configs != node_context(g)->configs ||
+    bool changed = t->configs != node_context(g)->reloads ||
                    t->logins_hash != node_context(g)->health.logins.hash;
 
     if (changed)

@@ -230,7 +230,7 @@ static void add_body(struct buf *b, struct global *g)
              KV_HEX("streams", streams_hash(g)));
     capabilities_write(&w, CAN_SNOOZE | CAN_MANUAL_INCIDENTS | CAN_OUTRANK | CAN_PROBE |
                                CAN_LEAVE_SUPPRESSED | CAN_LINK_PAGE | CAN_ABRIDGED_MIRRORS |
-                               CAN_MESSAGE_LINKS | CAN_PARTIAL_MIRRORS);
+                               CAN_MESSAGE_LINKS | CAN_PARTIAL_MIRRORS | CAN_EDITS);
     add_contact(&w, g);
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
@@ -406,6 +406,11 @@ bool node_status_supports(const struct global *g, struct str name, enum capabili
     const struct node_status *f = find_status(g, name);
 
     return f != NULL && (f->capabilities & feature);
+}
+
+bool node_status_lacks(const struct global *g, struct str name, enum capability feature)
+{
+    return find_status(g, name) != NULL && !node_status_supports(g, name, feature);
 }
 
 uint64_t node_status_streams_hash(const struct global *g, struct str name)

@@ -47,6 +47,8 @@ void node_status_restart_timers(struct global *g);
 bool node_status_configs_agree(const struct global *g);
 /* Returns whether the node's latest status says that it supports the feature. */
 bool node_status_supports(const struct global *g, struct str name, enum capability feature);
+/* Returns whether the node has published a status, and that status does not have the feature. */
+bool node_status_lacks(const struct global *g, struct str name, enum capability feature);
 /* Returns the streams_hash in the node's latest status, or 0 if there is none. */
 uint64_t node_status_streams_hash(const struct global *g, struct str name);
 /* Returns whether another node supports the relay (M7) and is alive in the cluster. */

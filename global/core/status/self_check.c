@@ -10,6 +10,7 @@
 #include "common/core/monitoring/team_path.h"
 #include "global/core/config/config.h"
 #include "global/core/config/logins.h"
+#include "global/core/health/edit_alarms.h"
 #include "global/core/health/safety_net.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
@@ -350,6 +351,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
     }
     node_events(g)->add_button_findings(g, f);
     safety_net_findings(g, f);
+    edit_alarms_findings(g, f);
     check_receivers(g, f, w);
     findings_write(w, f);
 }

@@ -198,9 +198,9 @@ int64_t slack_socket_run(struct global *g, struct out *out)
         s->error[0] = '\0';
         return TIME_NEVER;
     }
-    if (s->configs != node_context(g)->configs)
+    if (s->configs != node_context(g)->reloads)
         on_reload(s, out);
-    s->configs = node_context(g)->configs;
+    s->configs = node_context(g)->reloads;
     c = find(s, CONNECTION_OPENING);
     if (c != NULL && now_mono_ms < c->since_mono_ms + HELLO_TIMEOUT_MS)
         return c->since_mono_ms + HELLO_TIMEOUT_MS;

@@ -1,0 +1,13 @@
+/* Describes the edits that need attention, for alarms, `status` and `plan`. */
+#pragma once
+
+#include "global/core/overlay/overlay.h"
+
+/* Returns a phrase such as "the layers of schedule db". */
+struct str edit_key_phrase(struct edit_key key, struct arena *a);
+/* Returns sentences about the edit's problem and about a changed file, with the people whom the
+ * edit omits or retains, or "" if there is nothing to report. They contain no contact values. */
+struct str edit_describe_conflict(const struct global_config *c, const struct applied_edit *e,
+                                  struct arena *a);
+/* Returns the team that is notified about the edit's conflicts. The object must exist. */
+const struct team *edit_team(const struct global_config *c, struct edit_key key);
