@@ -1,0 +1,62 @@
+/* Fuzzes the records of edits and their values. No value may leave a setting without a recipient.
+ */
+#include "tests/fuzz/fuzz.h"
+
+#include "global/core/edits/edit_record.h"
+#include "global/core/overlay/conflicts.h"
+
+static const char file[] =
+    "editing: {users: true, schedules: true, teams: true}\n"
+    "access: {grants: [{role: admin, team: root, users: [ann]}]}\n"
+    "receivers: [{name: hook, webhook_configs: [{url: 'http://hook/{{ .User.name }}'}]}]\n"
+    "users: [{name: ann, notify: &n [{receiver: hook}]}, {name: bob, notify: *n}]\n"
+    "schedules: [{name: ops, time_zone: UTC, layers: [{users: [ann, bob], every: 1w,\n"
+    "  start: '2026-01-05 09:00', leaves: {bob: '2026-03-02 09:00'}}]}]\n"
+    "escalation_policies: [{name: top, steps: [{notify: [{role: primary}]}]}]\n"
+    "teams: [{name: root, escalation_policy: top, roles: {primary: ops}}]\n";
+
+static struct global_config *files(void)
+{
+    static struct global_config *c;
+    struct config_report report;
+
+    if (c != NULL)
+        return c;
+    config_report_init(&report, STR("global.yml"));
+    assert(global_config_parse(str_from(file), MATCHER_FALLBACK, &c, &report) == 0);
+    config_report_clear(&report);
+    return c;
+}
+
+static void apply(const struct edit *e, struct arena *a)
+{
+    struct global_config *c =
+        config_with_edits(files(), (struct edit_list){&e, 1}, &(struct template_zones){0});
+
+    assert(c->users[0].rules_n > 0 && c->schedules[0].layers_n > 0 && c->root->policy->steps_n > 0);
+    if (c->edits_n > 0 && c->edits[0].state != EDIT_ACTIVE)
+        assert(edit_describe_conflict(c, c->edits, a).n > 0);
+    global_config_unref(c);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const char *const keys[] = {"user/ann/notify", "user/ann/contacts.phone",
+                                       "user/ann/time_zone", "schedule/ops/layers",
+                                       "team/root/escalation"};
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct edit e = {.value = fuzz_text(data, size)};
+    struct edit_record record, again;
+
+    if (edit_record_parse(e.value, a, &record)) {
+        assert(edit_record_parse(edit_record_text(&record, a), a, &again));
+        assert(edit_record_cmp(&record, &again) == 0);
+        if (record.is_setting)
+            apply(&record.edit, a);
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        assert(edit_key_parse(str_from(keys[i]), &e.key));
+        apply(&e, a);
+    }
+    return 0;
+}
