@@ -42,6 +42,40 @@ x-anchors:
     type: string
     description: An RFC 3339 time. A time without an offset is in the schedule's time zone, and `09:00` means the next 09:00.
   - &globals {type: array, description: All configured global nodes., items: {type: object, properties: {name: *text, url: *text}}}
+  - &setting_key {kind: {type: string, enum: [user, schedule, team]}, name: *text, setting: *text}
+  - &setting_fields
+    <<: *setting_key
+    version: {<<: *text, description: Changes with each edit and reset of the setting.}
+    file: {<<: *text, description: The file that defines the object.}
+    delegated: {<<: *boolean, description: The file is this team's own team file.}
+    inherited_from: {<<: *text, description: The ancestor whose edited escalation this team uses.}
+    value: {description: The value with the structure that the files use.}
+    hidden: {<<: *boolean, description: The value is a contact and is omitted.}
+    edit:
+      type: object
+      description: Present if the setting is edited.
+      properties:
+        author: *text
+        edited_at: *time
+        state: {type: string, enum: [active, partial, unusable, dormant]}
+        file_changed: {<<: *boolean, description: The edit overrides a later change in the files.}
+        warning: *text
+  - &setting_path
+    - {name: kind, in: path, required: true, description: The kind of object., schema: {type: string, enum: [user, schedule, team]}}
+    - {<<: *name, description: The name of the object.}
+    - name: setting
+      in: path
+      required: true
+      description: A user has `full_name`, `time_zone`, `notify` and `contacts.KEY`. A schedule has `layers`, and a team has `escalation`.
+      schema: *text
+  - &changed_setting {application/json: {schema: {type: object, properties: {<<: *setting_fields, missing_nodes: *texts}}}}
+  - &edit_responses
+    <<: *rejections
+    200: {description: All global nodes have stored the change., content: *changed_setting}
+    202: {description: "The change applies, but the nodes in `missing_nodes` have not stored it yet.", content: *changed_setting}
+    400: *error
+    404: *error
+    409: *conflict
   - &on_call_fields
     users: {<<: *texts, description: Everyone who is on call.}
     user: {type: string, description: The first entry of `users` or an empty string.}
@@ -784,6 +818,92 @@ paths:
         An alert appears once for each site that reports it, with a `site` label. Its receiver is the team that owns it. The field
         `silencedBy` lists only global silences, and `inhibitedBy` and `mutedBy` are always empty.
       parameters: [*filter]
+  /api/v1/edits:
+    get:
+      operationId: listEdits
+      tags: [Edits]
+      summary: List the edits
+      x-permission: view
+      parameters:
+        - {name: kind, in: query, description: Returns only edits of this kind of object., schema: *text}
+        - {name: name, in: query, description: Returns only edits of objects with this name., schema: *text}
+        - {name: author, in: query, description: Returns only the edits that this user saved., schema: *text}
+        - {name: contacts, in: query, description: Includes the values of contacts. Requires an admin of the root team., schema: *boolean}
+      responses:
+        <<: *rejections
+        200:
+          description: The edits, sorted by kind, name and setting.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [synchronized, edits, overruled]
+                properties:
+                  synchronized: {<<: *boolean, description: False until a new or restored node has received the other nodes' edits.}
+                  edits:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        <<: *setting_fields
+                        effective_value: {description: Present if the value that applies differs from the saved value.}
+                        redundant: {<<: *boolean, description: The node's files have the same value.}
+                        file_hash: {<<: *text, description: A hash of the file's value when the edit was saved.}
+                        value_hash: *text
+                  overruled:
+                    type: array
+                    description: The edits that were replaced by a concurrent edit on another node.
+                    items: {type: object, properties: {<<: *setting_key, author: *text, edited_at: *time, notified: *boolean}}
+  /api/v1/edits/{kind}/{name}/{setting}:
+    parameters: *setting_path
+    get:
+      operationId: getSetting
+      tags: [Edits]
+      summary: Get a setting's value and origin
+      x-permission: view
+      responses:
+        <<: *rejections
+        200:
+          description: The setting. Only the user and the admins of the root team get the values of a contact.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [kind, name, setting, version, denied]
+                properties:
+                  <<: *setting_fields
+                  file_value: {description: The value in the files.}
+                  denied: {type: object, description: Why the caller cannot change the setting., properties: {save: *text, reset: *text}}
+        404: *error
+    put:
+      operationId: saveEdit
+      tags: [Edits]
+      summary: Edit a setting
+      description: >-
+        A user can be edited by that user or an admin of the root team, but not with a token. A schedule or a team requires an admin of
+        the owning teams. The status is 409 if the version has changed, or if a global node runs a release without edits.
+      x-permission: view
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [value]
+              properties:
+                value: {description: The value with the structure that the files use. An escalation is a policy without a name.}
+                version: {<<: *text, description: The version that the edit replaces. The default is any version.}
+                code: {<<: *text, description: The code from the test page to a new contact.}
+                skip_confirmation: {<<: *boolean, description: Saves a contact without a code. Requires an admin of the root team.}
+      responses: *edit_responses
+    delete:
+      operationId: resetEdit
+      tags: [Edits]
+      summary: Return a setting to its value in the files
+      description: Requires the same role as editing the setting, and also works while editing is off.
+      x-permission: view
+      parameters: [{name: version, in: query, description: The version to reset. The default is any version., schema: *text}]
+      responses: *edit_responses
   /api/v1/silences:
     get:
       operationId: listSilenceEffects

@@ -16,6 +16,7 @@ export const ACTION_GROUPS = [
   }],
   ["silence", "Silences", { "silence.save": "Create or edit silence", "silence.expire": "Expire silence" }],
   ["override", "Overrides", { "override.create": "Create override", "override.cancel": "Cancel override" }],
+  ["edit", "Edits", { "edit.save": "Edit setting", "edit.reset": "Reset setting", "edit.export": "Export contacts" }],
   ["config", "Configuration", { "config.load": "Start node", "config.reload": "Reload configuration" }],
   ["reload", "Removals", { "reload.remove": "Remove in reload" }],
   ["", "Other", {
@@ -40,6 +41,8 @@ export const ACTIONS = Object.assign({
   "calendar.url": "Get calendar URL",
   "config.show": "View configuration",
   "digest.show": "View digest",
+  "edit.list": "List edits",
+  "edit.show": "View setting",
   "heartbeat.list": "List heartbeat monitors",
   "heartbeat.ping": "Send heartbeat",
   "history.query": "Search history",

@@ -130,6 +130,7 @@ class ApiWorld(World):
     def enable_roles(self):
         if self.tier == "global":
             self.config["access"] = self.global_access
+            self.config["editing"] = {"schedules": True}
         else:
             self.edge_access = {"default_role": "viewer", "session_secret": "0123456789abcdef" * 2, "tokens": tokens("edge"),
                                 "roles": {"alice": "responder", "bob": "responder", "lead": "admin", USER: "admin"}}
@@ -256,7 +257,7 @@ class ApiWorld(World):
         """Returns the value for the parameter in the path."""
         kind = re.search(r"/(\w+)/\{", path)[1]
         names = {"schedules": "storage", "users": "alice", "heartbeats": "backup", "sites": "fra1", "teams": "storage", "web": "app.js",
-                 "edges": "fra1/e1", "tests": "test0"}
+                 "edges": "fra1/e1", "tests": "test0", "edits": "schedule/storage/layers"}
         if kind in ("incidents", "digests"):
             return self.get(kind[:-1])[0]
         return names.get(kind) or self.get(kind.removesuffix("s"))
@@ -290,6 +291,10 @@ class ApiWorld(World):
         target = re.sub(r"\{.+\}", lambda _: self.parameter(path), path)
         target += self.get("calendar") if path == "/calendar.ics" else by_suffix(QUERIES, f"{method} {path}", "")
         body = self.body(path) if method == "POST" else None
+        if path.startswith("/api/v1/edits/") and method != "GET":
+            layers = {"value": [{"users": ["carol"]}]}
+            self.ask("g1", target, layers, "PUT")  # A reset needs an edit.
+            body = layers if method == "PUT" else None
         if path.startswith(SENDER_PATHS):
             target, body = f"{target}?apiKey={SENDER_KEY}", None if method == "GET" else EVENT
         # Each caller has its own address, so that the failures of one caller do not slow down the others.

@@ -25,6 +25,9 @@ ACTIVITIES = {
             r"|GET .*/(senders/alerts|overrides|substitutes|test-page)|.*/GetStatus|POST .*/(simulate|test-page.*)|.*/tests/.*",
     "read incident": rf"GET {INCIDENT}|GET /api/v1/digests/.*",
     "read metrics": r"GET /metrics",
+    "read edits": r"GET /api/v1/edits.*",
+    "edit": r"PUT /api/v1/edits/.*",
+    "reset": r"DELETE /api/v1/edits/.*",
     "read Alice's calendar": r"GET /api/v1/users/.*/calendar",
     "help by link": rf"POST {INCIDENT}/(ack|snooze|note|escalate)|POST /api/v1/digests/.*/ack",
     "help": rf"POST {INCIDENT}/(unack|responders)|POST /api/v1/incidents/acts",
@@ -57,6 +60,7 @@ def global_with_roles():
             "read": viewers, "read incident": viewers | LINK, "read metrics": viewers | {"metrics token"},
             "read Alice's calendar": ALICE | root_admins, "help by link": helpers | LINK, "help": helpers, "cause a page": responders,
             "send heartbeats": responders | {"heartbeats token"}, "resolve": owners, "silence or reassign": owners, "override": owners,
+            "read edits": viewers, "edit": admins, "reset": admins,
             "reload": admins, "administer": root_admins}
 
 
@@ -66,6 +70,7 @@ def global_without_roles():
     return dict.fromkeys(ACTIVITIES, logins) | {
         **OPEN, "read incident": logins | LINK, "help by link": logins | LINK,
         "silence or reassign": members, "override": members | {"paged user"}, "administer": {"root admin"},
+        "edit": set(), "reset": {"root admin"},
         "own login": logins | {"node certificate"}}  # A node without passwords tells any client that it is not logged in.
 
 
@@ -96,6 +101,7 @@ OTHER_STATUSES = {
     r".*/(pagerduty|twilio|slack|telegram|device|device/token|auth/.*)": {404},  # These services are not configured.
     r"(POST|DELETE) .*/session": {400, 404},  # Only a password creates a session, and only on a node that has sessions.
     r".*/receivers/retest": {400},  # The request names no integration.
+    r"DELETE /api/v1/edits/.*": {404},  # A node without roles has no edits.
     r".*/ntfy": {400},  # The request has no token.
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/test-page/confirm": {400, 404},  # The request has no valid code.

@@ -22,6 +22,7 @@ ROOT = Path(__file__).resolve().parents[3]
 GLOBALS, EDGES = ("g1", "g2"), (f"{SITE}/e1", f"{SITE}/e2")
 STAYING, LEAVING = zip(GLOBALS, EDGES, strict=True)
 SENDER_KEY = "k" * 32
+FULL_NAME = "/api/v1/edits/user/ann/full_name"
 SESSION = "/api/tocsin/v1/session"
 
 
@@ -43,6 +44,7 @@ class Installation(Cluster):
         self.write_configs("globals: @GLOBALS@\n" + as_yaml(
             cluster={"secret_file": "cluster.key"}, receivers=[{"name": "hook", "webhook_configs": [{"url": "@RECEIVER@/hook"}]}],
             users=[{"name": name, "notify": [{"receiver": "hook"}]} for name in (USER, "ann")],
+            editing={"users": True},
             access={"session_lifetime": "90d", "grants": [{"role": "admin", "team": "root", "users": [USER]}]},
             schedules=[{"name": "ops", "time_zone": "UTC", "layers": [{"users": [USER]}]}],
             teams=[{"name": "root", "escalation_policy": "default"}],
@@ -152,6 +154,19 @@ def cancel(find: Callable[..., list[Any]], c: Installation, node: str, name: str
     c.call(node, f"/api/v1/overrides/{find(c, node, name)[0]['id']}", method="DELETE")
 
 
+def edit(c: Installation, node: str, name: str) -> None:
+    wait_for("the edits", PATIENCE_S, lambda: c.call(node, "/api/v1/edits")["synchronized"])
+    c.call(node, FULL_NAME, {"value": name}, "PUT")
+
+
+def reset(c: Installation, node: str, _name: str) -> None:
+    c.call(node, FULL_NAME, method="DELETE")
+
+
+def is_edited(c: Installation, node: str, name: str) -> bool:
+    return bool(c.call(node, FULL_NAME)["value"] == name)
+
+
 def log_in(c: Installation, node: str, name: str) -> None:
     c.write(name, c.call(node, f"{SESSION}?token=true", {})["token"])
 
@@ -224,6 +239,7 @@ RECORDS = [
     Record("RecurringSilence", "silence_mirror_kind", GLOBALS + EDGES, repeat, expire, is_silenced),
     Record("Override", "override_mirror_kind", GLOBALS, override, partial(cancel, overrides), overrides),
     Record("Absence", "absence_mirror_kind", GLOBALS, book, partial(cancel, absences), absences),
+    Record("Edit", "edit_table", GLOBALS, edit, reset, is_edited),
     Record("Session", "logouts_mirror_kind", GLOBALS, log_in, partial(use_session, "DELETE", SESSION),
            partial(use_session, "GET", "/api/v1/incidents")),
     Record("AlertIncident", "incident_mirror_kind", GLOBALS, fire, partial(fire, days=0), open_incidents, True),
@@ -245,6 +261,7 @@ EXEMPT = {
 def test_every_replicated_kind_is_in_the_table() -> None:
     kinds = re.findall(r"^    &(\w+),", (ROOT / "global/core/mirror_kinds.c").read_text(), re.MULTILINE)
     kinds += re.findall(r"^    \{(PART_\w+),", (ROOT / "edge/core/edge.c").read_text(), re.MULTILINE)
+    kinds.append("edit_table")  # Edits have their own cluster messages.
     assert set(kinds) == {r.kind for r in RECORDS}.union(*EXEMPT.values())
 
 
