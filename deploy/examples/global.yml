@@ -32,9 +32,13 @@ escalation_policies:
       - {notify: [{role: primary}], delay: 10m}
     repeat: 5 # If no one has acknowledged after five repeats, the root team is paged.
 
+# Users can edit their profiles, and a team's admins can edit its rotations and escalation.
+editing: {users: true, schedules: true, teams: true}
+
 # Only users and accounts can log in. Add a password for each of them to web.yml, or configure single sign-on under `oidc`.
 access:
-  accounts: [dana] # Logins of people who are never paged personally.
+  accounts: [dana, wei] # Logins of people who are never paged personally.
   grants:
     - {role: admin, team: root, users: [dana]}
+    - {role: admin, team: web, users: [wei]} # The web team's lead.
   # To let Prometheus read the metrics, add the output of: tocsinctl token create prometheus --purpose metrics

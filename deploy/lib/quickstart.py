@@ -45,9 +45,10 @@ escalation_policies:
     repeat: 10
     on_exhausted: root
 snitch: {url: "@RECEIVER@/snitch/globals", every: 10s}
+editing: {users: true, schedules: true, teams: true}
 access:
   accounts: [demo]
-  grants: [{role: admin, team: root, users: [demo]}]
+  grants: [{role: admin, team: root, users: [demo]}, {role: admin, team: storage, users: [ann]}]
 """
 ALERTMANAGER_YML = """\
 route:

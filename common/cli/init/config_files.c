@@ -183,6 +183,9 @@ static void add_access(struct buf *b, const struct plan *p)
 {
     buf_add_fmt(b,
                 "\n"
+                "# Users can edit their profiles, and admins their teams' rotations and policies.\n"
+                "editing: {users: true, schedules: true, teams: true}\n"
+                "\n"
                 "# Every user can view everything, and the members of a team are its responders.\n"
                 "access:\n"
                 "  grants:\n"

@@ -22,8 +22,14 @@ teams:
   - {name: network, owns: ['team="network"'], delegate: teams/network/team.yml}
   - {name: storage, owns: ['team="storage"'], delegate: teams/storage/team.yml}
 
+# Users can edit their profiles, and a team's admins can edit its rotations and escalation.
+editing: {users: true, schedules: true, teams: true}
+
 access: # The members of each team are its responders.
   grants:
     - {role: admin, team: root, users: [alice]}
+    - {role: admin, team: network, users: [frank]} # Each lead is an admin of their team.
+    - {role: admin, team: storage, users: [bob]}
+    - {role: admin, team: backup, users: [erin]}
   # To let the backup job send heartbeats, add the output of:
   #   tocsinctl token create backup --purpose heartbeats --heartbeat nightly-backup
