@@ -74,6 +74,7 @@ nav:
       - operate/status.md
       - operate/rollout.md
       - operate/people.md
+      - operate/edits.md
       - operate/lifecycle.md
       - operate/tls.md
       - operate/backup.md
