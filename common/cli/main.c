@@ -35,6 +35,7 @@ static const struct cli_table *const tables[] = {
     &cli_backup,
     &cli_capacity,
     &cli_plan,
+    &cli_edits,
     &cli_report,
 };
 

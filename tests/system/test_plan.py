@@ -108,6 +108,7 @@ CHANGES = {
     "access.tokens.0.hash": "sha256:" + "e" * 64, "access.tokens.0.expires": "2035-01-01", "access.tokens.0.role": "admin",
     "access.tokens.0.team": "storage", "access.tokens.1.purpose": "metrics", "access.tokens.1.heartbeats": ["backup"],
     "access.oidc.issuer": "https://SECRET2.example.org", "access.oidc.client_auth": "post", "access.oidc.scopes": ["groups"],
+    "editing": {"users": True},
     "access.oidc.allow_guests": True, "access.oidc.http_config": {"proxy_url": "http://a:SECRET@proxy.example.org"},
     **{f"access.oidc.{key}": "other" for key in ("name", "client_id", "device_client_id", "login_claim", "groups_claim")},
     **{f"access.oidc.{client}_secret{suffix}": "SECRET" for client in ("client", "device_client") for suffix in ("", "_file")},

@@ -9,6 +9,8 @@
 #include "common/io/sys/files.h"
 #include "edge/core/alerts/offline_alert_reader.h"
 #include "edge/core/node/rows.h"
+#include "global/core/edits/edit_record.h"
+#include "global/core/node/rows.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -72,7 +74,31 @@ static int rewrite(struct store_db *db, const struct conversion *u, struct err *
     return rc == 0 ? store_db_checkpoint(db, true, err) : rc;
 }
 
-static int downgrade_store(const char *file, struct err *err)
+static void count_edit(const struct store_db_row *row, void *arg)
+{
+    struct edit_record r;
+
+    if (row->kind != GLOBAL_ROW_META || !str_starts(row->key, STR(EDIT_ROW_PREFIX)))
+        return;
+    if (edit_record_parse(row->value, cli_arena(), &r) && r.edit.value.n > 0)
+        ++*(size_t *)arg;
+}
+
+/* Older versions keep the rows of edits, but page according to the files. */
+static int check_no_edits(struct store_db *db, struct err *err)
+{
+    size_t n = 0;
+    int rc = store_db_scan(db, 0, count_edit, &n, err);
+
+    if (rc < 0 || n == 0)
+        return rc;
+    return err_set(err, -EINVAL,
+                   "an older version would ignore %zu edited setting%s; start the node and use "
+                   "\"tocsinctl edit export\" and \"tocsinctl edit reset\", or add --ignore-edits",
+                   n, n == 1 ? "" : "s");
+}
+
+static int downgrade_store(const char *file, bool ignores_edits, struct err *err)
 {
     struct conversion u = {.stored = {.on_alert = add_row, .arg = &u}};
     struct store_db db = {.file = file, .busy_timeout_ms = 1000, .conversion_attempted = true};
@@ -87,6 +113,8 @@ static int downgrade_store(const char *file, struct err *err)
     u.scratch = arena_new(0);
     if (strcmp(m.program, "tocsin-edge") == 0)
         rc = store_db_scan(&db, 0, convert_row, &u, err);
+    else if (!ignores_edits)
+        rc = check_no_edits(&db, err);
     if (rc == 0)
         rc = rewrite(&db, &u, err);
     store_db_close(&db);
@@ -108,7 +136,7 @@ int cli_downgrade(const struct cli_args *a)
     rc = file_lock(cli_text("%s/lock", data), &lock, &err);
     if (rc < 0)
         return cli_fail("%s%s", rc == -EBUSY ? "stop the daemon first: " : "", err.text);
-    rc = downgrade_store(file, &err);
+    rc = downgrade_store(file, cli_on(a, "ignore-edits"), &err);
     if (rc == 0)
         rc = history_file_downgrade(data, &err);
     backup_chown_files(data);

@@ -104,6 +104,8 @@ extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_conf
     cli_hash_password, cli_receivers_listen, cli_digests, cli_test_page, cli_plan, cli_simulate,
     cli_login, cli_token, cli_import, cli_report, cli_status;
 
+extern const struct cli_table cli_edits;
+
 const struct cli_commands *cli_commands(void); /* Returns the commands of all tables. */
 /* A command reads the settings files that belong to its shared options. */
 enum cli_settings cli_settings_of(const struct cli_command *c);

@@ -100,7 +100,7 @@ static const struct {
     {"Status and troubleshooting",
      "status explain history audit duplicates latency compare-paging sites cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "
-                                "receivers hash-password capacity"},
+                                "receivers hash-password capacity edit"},
     {"Logins and API tokens", "login logout whoami token"},
     {"Certificates", "pki"},
     {"Backups and migration", "backup restore downgrade export-alertmanager import"},

@@ -2,6 +2,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/lib/time_args.h"
+#include "common/cli/plan/live_edits.h"
 #include "common/cli/plan/live_state.h"
 #include "common/cli/plan/replay.h"
 #include "common/cli/preview/load.h"
@@ -197,7 +198,7 @@ static int compare_with_node(const struct cli_http *h, const struct request *q, 
     return rc;
 }
 
-static int compare(const struct cli_args *a, const struct request *q, const struct comparison *c,
+static int compare(const struct cli_args *a, const struct request *q, struct comparison *c,
                    struct err *err)
 {
     struct cli_http h;
@@ -207,9 +208,12 @@ static int compare(const struct cli_args *a, const struct request *q, const stru
         (void)report_add(c->report, PART_NOTES,
                          "Open incidents, absences, overrides and silences were not checked. To "
                          "check them, give the URL of a global node with --global.url.");
+        if (editing_is_on(&c->configs[SIDE_NEW]->editing))
+            (void)report_add(c->report, PART_NOTES,
+                             "Edits were not checked either, and may override these changes.");
         return 0;
     }
-    if (cli_http_connect(a, &h, err) < 0)
+    if (cli_http_connect(a, &h, err) < 0 || live_apply_edits(&h, c, err) < 0)
         return err->code;
     return compare_with_node(&h, q, *c, err);
 }
@@ -249,7 +253,8 @@ static const struct cli_command commands[] = {
              "secret files, prints no contact details and sends no notifications.\n\n"
              "If a global node is given, the command also lists the open incidents that\n"
              "change owner, the absent users who would be paged, and the overrides and\n"
-             "silences that lose their effect. To ignore the node in your config file,\n"
+             "silences that lose their effect. It applies the node's edits to both versions,\n"
+             "and lists those that conflict. To ignore the node in your config file,\n"
              "use --global.url=\"\".\n\n"
              "With --replay, the command runs the alerts in the node's history through both\n"
              "configurations, and compares the pages and night-time wake-ups.\n\n"

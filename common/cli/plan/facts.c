@@ -394,9 +394,17 @@ static void describe_oidc(struct builder *b, const struct oidc_config *c)
         hide_section(b, "oidc.http_config", &http_config_section, c->http_config);
 }
 
-static void describe_access(struct builder *b, const struct access_config *c)
+static void describe_access(struct builder *b, const struct access_config *c,
+                            const struct editing_config *editing)
 {
     begin_subject(b, FACT_ACCESS, STR_EMPTY);
+    if (editing->users)
+        add_item(b, STR("users"));
+    if (editing->schedules)
+        add_item(b, STR("schedules"));
+    if (editing->teams)
+        add_item(b, STR("teams"));
+    commit(b, false, "editing");
     show_set(b, "accounts", c->accounts.v, c->accounts.n);
     if (c->logins.n > 0)
         labels_add_text(&b->value, c->logins);
@@ -506,7 +514,7 @@ struct facts facts_of(const struct global_config *c, struct arena *a)
         describe_heartbeat(&b, &c->heartbeats.v[i]);
     describe_settings(&b, c);
     if (c->access != NULL)
-        describe_access(&b, c->access);
+        describe_access(&b, c->access, &c->editing);
     buf_clear(&b.value);
     id_map_clear(&b.used_receivers);
     qsort(b.facts.v, b.facts.n, sizeof(*b.facts.v), cmp_fact);

@@ -15,6 +15,7 @@ static const struct part_format {
     const char *columns[COLUMNS_MAX + 1]; /* Empty for a list of sentences. */
 } formats[REPORT_PARTS] = {
     [PART_CHANGES] = {"changes", "Configuration changes", true},
+    [PART_EDITS] = {"edits", "Edits that conflict with the files", false},
     [PART_SHIFTS] = {"shifts",
                      "Shifts that change",
                      true,

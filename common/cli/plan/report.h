@@ -8,6 +8,7 @@
 
 enum report_part {
     PART_CHANGES,
+    PART_EDITS,
     PART_SHIFTS,
     PART_HOURS,
     PART_GAPS,

@@ -32,6 +32,7 @@ void edit_put_setting(struct json_writer *w, const struct global *g, struct edit
              KV("setting", key.setting), KV("version", edits_version(g, key, a)));
     if (config_has_object(c, key.kind, key.name))
         json_put_str(w, "file", file != NULL ? file->name : STR("global.yml"));
+    json_put_flag(w, "delegated", team != NULL && file != NULL && file->team == team);
     if (team != NULL && team->inherits_policy)
         json_put_nonempty(w, "inherited_from", team->policy->edited_team);
     edit_put_origin(w, "edit", c, key, a);

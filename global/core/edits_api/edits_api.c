@@ -55,6 +55,7 @@ void edit_get(struct global *g, const struct engine_request *r, struct out *out)
         return;
     w = json_start(a);
     edit_put_setting(w, g, key, edit_is_readable(g, r, key), a);
+    json_put_flag(w, "hidden", !edit_is_readable(g, r, key));
     json_key_object(w, "denied");
     json_put_nonempty(w, "save", edit_denial(g, r, key.kind, key.name, a));
     json_put_nonempty(w, "reset", edit_reset_denial(g, r, key.kind, key.name, a));

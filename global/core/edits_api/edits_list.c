@@ -3,6 +3,7 @@
 #include "common/core/api/http_params.h"
 #include "global/core/access/authorize.h"
 #include "global/core/access/edit_permissions.h"
+#include "global/core/config/written_value.h"
 #include "global/core/edits/edit_sync.h"
 #include "global/core/edits/overruled.h"
 #include "global/core/edits/setting_json.h"
@@ -25,6 +26,22 @@ static bool matches(const struct filter *f, struct edit_key key, struct str auth
            allows(f->author, author);
 }
 
+/* Returns whether a reset would change nothing. */
+static bool is_redundant(const struct global_config *c, const struct applied_edit *e,
+                         struct arena *a)
+{
+    const struct edit_key key = e->edit.key;
+    const struct global_config *files = config_of_files(c);
+
+    if (e->state > EDIT_PARTIAL)
+        return false;
+    /* After a reset, the team could inherit an edit instead of the file's policy. */
+    if (key.kind == EDIT_TEAM && global_config_find_team(files, key.name)->inherits_policy)
+        return false;
+    return edit_value_hash(config_setting_value(c, key, a)) ==
+           edit_value_hash(config_setting_value(files, key, a));
+}
+
 static void add_edit(struct json_writer *w, const struct global *g,
                      const struct applied_edit *applied, bool with_contacts, struct arena *a)
 {
@@ -34,6 +51,7 @@ static void add_edit(struct json_writer *w, const struct global *g,
     edit_put_setting(w, g, e->key, false, a);
     JSON_PUT(w, KV_HEX("file_hash", e->file_hash),
              KV_HEX("value_hash", edit_hash(e->key, e->value)));
+    json_put_flag(w, "redundant", is_redundant(node_config(g), applied, a));
     if (edit_contact_key(e->key).n > 0 && !with_contacts && !str_eq_c(e->value, "null")) {
         json_put_bool(w, "hidden", true);
     } else {

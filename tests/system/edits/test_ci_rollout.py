@@ -23,8 +23,13 @@ access:
 """.replace("USER", USER).replace("HASH", hashlib.sha256(TOKEN.encode()).hexdigest())
 
 
+class Checkouts(Cluster):
+    def start(self, name, argv):
+        super().start(name, [word.replace("=global.yml", f"={name}/global.yml") for word in argv])
+
+
 def test_a_merged_change_reaches_each_node_and_a_rejected_one_is_undone(tmp_path):
-    c = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(10), {}, ["g1", "g2"])
+    c = Checkouts(tmp_path, os.environ["PROGRAMS"], free_port_base(10), {}, ["g1", "g2"])
     c.make_pki()
     c.write_configs(GLOBAL_YML, "")
     repository = tmp_path / "repository"
@@ -53,7 +58,7 @@ def test_a_merged_change_reaches_each_node_and_a_rejected_one_is_undone(tmp_path
         for node in c.globals:
             git("clone", "-c", "receive.denyCurrentBranch=updateInstead", ".", c.path(node))
             shutil.copy(c.path("cluster.key"), c.path(node))
-            c.start_global(node, f"--config.file={node}/global.yml")
+            c.start_global(node)
             c.wait_ready(node)
         add_user("bob")
         assert roll_out() == 0 and nodes_with("bob") == c.globals

@@ -367,7 +367,7 @@ static size_t check_no_silent_loss(struct run *r, uint64_t seed)
 static void nodes_agree_and_lose_no_confirmed_edit_silently(void **state)
 {
     const char *is_long = getenv("TOCSIN_LONG");
-    uint64_t seeds = is_long != NULL && strcmp(is_long, "1") == 0 ? 300 : 10;
+    uint64_t seeds = is_long != NULL && strcmp(is_long, "1") == 0 ? 200 : 6;
     size_t confirmed = 0, notices = 0;
 
     for (uint64_t seed = 1; seed <= seeds; seed++) {

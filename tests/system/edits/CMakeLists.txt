@@ -1,0 +1,2 @@
+tocsin_pytest(edits)
+tocsin_pytest(ci_rollout)

@@ -1,0 +1,300 @@
+"""Edits together with the files, tocsinctl and the data directory. tests/unit/global/edits covers network faults."""
+import copy
+import json
+import os
+import shutil
+import signal
+import subprocess
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+import yaml
+from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, request, wait_for
+from passwords import bcrypt
+
+PATIENCE_S = 60
+LAYERS, PHONE, NEW_NUMBER = "schedule/db/layers", "user/ann/contacts.phone", "+4915177777777"
+
+
+def person(name, number):
+    return {"name": name, "contacts": {"phone": f"+491510000000{number}"}, "notify": [{"receiver": "sms"}]}
+
+
+def rotation(*users):
+    return [{"users": list(users), "start": "2020-01-06 09:00", "every": "1d"}]
+
+
+def policy(*targets):
+    return {"steps": [{"notify": [target], "delay": "1h"} for target in targets]}
+
+
+def hook(name, path=""):
+    return {"name": name, "webhook_configs": [{"url": f"@RECEIVER@/{name}{path}"}]}
+
+
+FILES = {
+    "global.yml": {
+        "cluster": {"secret_file": "cluster.key"},
+        "editing": {"users": True, "schedules": True, "teams": True},
+        "profiles": {"contacts": ["phone"], "phone_prefixes": ["+49"], "receivers": ["sms"]},
+        "access": {"accounts": [USER], "grants": [{"role": "admin", "team": "root", "users": [USER]},
+                                                  {"role": "admin", "team": "db", "users": ["bob"]}]},
+        "receivers": [hook("sms", "/{{ .User.phone }}"), hook("noc"), hook("chat")],
+        "users": [person("ann", 1), person("bob", 2)],
+        "escalation_policies": [{"name": "top", **policy({"receiver": "noc"})}],
+        "teams": [{"name": "root", "escalation_policy": "top"}, {"name": "web", "owns": ["team=web"]},
+                  {"name": "db", "owns": ["team=db"], "delegate": "db/team.yml"}]},
+    "db/team.yml": {
+        "team": "db", "users": [person("cat", 3), person("dan", 4)], "teams": [{"name": "backup", "owns": ["job=backup"]}],
+        "schedules": [{"name": "db", "time_zone": "Europe/Berlin", "layers": rotation("ann", "bob")}],
+        "escalation_policies": [{"name": "db", **policy({"schedule": "db"})}], "escalation_policy": "db", "roles": {"primary": "db"}},
+}
+
+
+class Installation(Cluster):
+    def __init__(self, directory):
+        super().__init__(directory, os.environ["PROGRAMS"], free_port_base(20), {"fra1": ["e1"]}, ["g1", "g2"])
+        self.receiver, self.files = Receiver(self.port("receiver"), self.path("rows.jsonl")), copy.deepcopy(FILES)
+        self.federation_extra = "duty: {lease: 10s, heartbeat: 1s}\n"
+        self.make_pki()
+        self.write_configs("", "route: {receiver: none}\nreceivers: [{name: none}]\n")
+        self.write("web.yml", json.dumps({"basic_auth_users": dict.fromkeys((USER, "bob"), bcrypt(PASSWORD))}))
+        self.write_files(".")
+
+    def close(self):
+        self.stop()
+        self.receiver.close()
+
+    def write_files(self, directory):
+        os.makedirs(self.path(directory, "db"), exist_ok=True)
+        self.files["global.yml"]["globals"] = [{"name": n, "url": self.global_url(n)} for n in self.globals]
+        for name, content in self.files.items():
+            self.write(f"{directory}/{name}", json.dumps(content).replace("@RECEIVER@", f"http://{self.address('receiver')}"))
+
+    def roll_out(self):
+        self.write_files(".")
+        for node in self.globals:
+            status, body = self.ask(node, "/-/reload", {})
+            assert status == 200, body
+
+    def edit(self, *args, user=USER, answer="", status=0):
+        url = f"--global.url=http://{user}:{PASSWORD}@{self.address('g1/web')}"
+        done = subprocess.run([self.program("tocsinctl"), "edit", *args, url], input=answer, capture_output=True, text=True, check=False)
+        assert done.returncode == status, done.stderr
+        return done
+
+    def set(self, setting, value, *args, **options):
+        return self.edit("set", setting, json.dumps(value), *args, *["--skip-confirmation"] * (setting == PHONE), **options)
+
+    def setting(self, name, node="g2"):
+        return self.ask(node, f"/api/v1/edits/{name}")[1]
+
+    def edited(self):
+        return [f"{e['kind']}/{e['name']}/{e['setting']}" for e in json.loads(self.edit("list", "-o", "json").stdout)["edits"]]
+
+    def plan(self):
+        self.write_files("next")
+        done = self.tocsinctl("plan", self.path("global.yml"), self.path("next/global.yml"), check=False)
+        assert done.returncode in (0, 2), done.stderr
+        return " ".join(done.stdout.split())
+
+    def alarms(self, name):
+        return [i for node in self.globals for i in self.incidents(node) if name in i["title"] and i["state"] != "resolved"]
+
+    def paged(self, name, **labels):
+        assert self.post_alerts("fra1", "e1", [{"labels": {"alertname": name, "severity": "critical", **labels}}]) == 200
+        return wait_for("the page", PATIENCE_S, lambda: [p["path"] for p in self.receiver.pages() if name in str(p["body"])])[0]
+
+    def shifts(self):
+        response = self.ask("g2", "/api/v1/schedules/db?from=2040-01-01T00:00:00Z&until=2040-01-21T00:00:00Z")[1]
+        return [(s["from"], s["users"]) for s in response["shifts"]]
+
+    def wait_synchronized(self):
+        for node in self.globals:
+            self.wait_ready(node)
+            wait_for("the edits", PATIENCE_S, lambda n=node: self.ask(n, "/api/v1/edits")[1]["synchronized"])
+
+
+@pytest.fixture(scope="module")
+def installation(tmp_path_factory):
+    with closing(Installation(tmp_path_factory.mktemp("edits"))) as c:
+        c.start_all()
+        c.wait_synchronized()
+        yield c
+
+
+@pytest.fixture
+def c(installation):
+    installation.edit("reset", "--all", "--yes")
+    installation.files = copy.deepcopy(FILES)
+    installation.roll_out()
+    return installation
+
+
+def merge(file, exported):
+    for key, value in exported.items():
+        if not isinstance(value, list):
+            file[key] = value
+            continue
+        entries = {entry["name"]: entry for entry in file[key]}
+        for entry in value:
+            entries.setdefault(entry["name"], {}).update(entry)
+        file[key] = list(entries.values())
+
+
+def test_exporting_and_resetting_changes_no_shift_and_no_page(c):
+    values = {PHONE: NEW_NUMBER, "user/ann/full_name": 'Änn "no": {{ .X }} #1', "user/cat/full_name": "No",
+              "user/ann/time_zone": "Asia/Tokyo", "user/cat/notify": [{"receiver": "sms"}, {"receiver": "sms", "after": "5m"}],
+              LAYERS: rotation("cat", ["bob", "dan"], "ann"), "team/web/escalation": policy({"receiver": "chat"}),
+              "team/db/escalation": policy({"user": "ann"}, {"role": "primary"}) | {"repeat": 2}}
+    c.files["db/team.yml"]["schedules"][0]["layers"][0]["leaves"] = {"ann": "2040-01-10 09:00"}
+    c.roll_out()
+    for setting, value in values.items():
+        c.set(setting, value)
+
+    def observe(name):
+        return (c.paged(f"{name}Backup", team="db", job="backup"), c.paged(f"{name}Web", team="web"), c.shifts(),
+                [c.setting(setting)["value"] for setting in values])
+
+    before = observe("Edited")
+    assert before[0].endswith(NEW_NUMBER[1:]) and before[1] == "/chat"
+    assert "ann" in str(before[2][:9]) and "ann" not in str(before[2][10:]), "The file's leaves date applies to the edit."
+    assert "no edits found" in c.edit("reset", "--redundant", "--yes").stdout
+    for document in c.edit("export", "--contacts").stdout.split("--- # Merge into ")[1:]:
+        name, text = document.split("\n", 1)
+        merge(c.files[name], yaml.safe_load(text))
+    assert "No changes to paging" in c.plan() and "conflict" not in c.plan()
+    sent = len(c.receiver.rows)
+    c.roll_out()
+    c.edit("reset", "--redundant", "--yes")
+    assert c.edited() == []
+    assert observe("Exported") == before
+    assert [r for r in c.receiver.rows[sent:] if "Exported" not in str(r)] == []
+
+
+@pytest.mark.parametrize("fix", [("set", LAYERS, json.dumps(rotation("ann", "cat"))), ("reset", LAYERS, "--yes")], ids=["save", "reset"])
+def test_an_edit_wins_over_a_changed_file_with_an_alarm(c, fix):
+    c.set(LAYERS, rotation("ann", "cat"))
+    c.files["db/team.yml"]["schedules"][0]["layers"] = rotation("dan", "cat")
+    assert "The edit omits dan. The edit retains ann." in c.plan()
+    c.roll_out()
+    assert c.setting(LAYERS)["value"] == rotation("ann", "cat")
+    alarm = wait_for("the alarm", PATIENCE_S, lambda: c.alarms("TocsinEditConflict"))[0]
+    assert (alarm["team"], alarm["urgency"]) == ("db", "low")
+    assert "omits dan" in alarm["summary"]
+    assert "\ntocsin_global_edit_conflicts 1\n" in c.ask("g2", "/metrics")[1]
+    c.edit(*fix)
+    wait_for("the alarm to resolve", PATIENCE_S, lambda: not c.alarms("TocsinEditConflict"))
+
+
+def test_removed_names_never_break_paging(c):
+    c.set(LAYERS, rotation("cat", "dan"))
+    c.set("team/db/escalation", policy({"receiver": "chat"}, {"user": "dan"}, {"user": "cat"}))
+    c.set("team/web/escalation", policy({"receiver": "chat"}))
+    shifts = c.shifts()
+    c.files["global.yml"]["receivers"].pop()
+    c.files["db/team.yml"]["users"].pop()
+    assert "applies only in part" in c.plan()
+    c.roll_out()
+    assert c.shifts() == [(start, [] if users == ["dan"] else users) for start, users in shifts]
+    assert c.paged("Partial", team="db").endswith("0003")
+    assert c.paged("Fallback", team="web") == "/noc"
+    assert wait_for("the alarm", PATIENCE_S, lambda: c.alarms("TocsinEditUnusable"))[0]["team"] == "web"
+
+
+def test_the_edits_of_a_removed_user_are_dormant(c):
+    c.set("user/dan/time_zone", "Asia/Tokyo")
+    c.set("user/cat/time_zone", "Asia/Tokyo")
+    dan = c.files["db/team.yml"]["users"].pop()
+    assert "tocsinctl edit reset user/dan/time_zone" in c.plan()
+    c.roll_out()
+    wait_for("the finding", PATIENCE_S, lambda: "of user dan by demo is dormant" in str(c.ask("g1", "/api/v1/status")), every=1)
+    assert "dan" not in c.edit("export").stdout
+    c.files["db/team.yml"]["users"].append(dan)
+    assert "will apply again" in c.plan()
+    c.edit("reset", "--dormant", "--yes")
+    assert c.edited() == ["user/cat/time_zone"]
+
+
+def test_the_files_apply_while_editing_is_off(c):
+    c.set(LAYERS, rotation("cat"))
+    del c.files["global.yml"]["editing"]
+    assert "Shifts that change" in c.plan()
+    c.roll_out()
+    assert c.setting(LAYERS)["value"] == rotation("ann", "bob")
+    assert "editing.schedules is off" in c.set(LAYERS, rotation("dan"), status=1).stderr
+
+
+def test_contacts_stay_private_and_a_reset_asks_first(c):
+    c.set(PHONE, NEW_NUMBER)
+    c.set(PHONE, NEW_NUMBER, user="bob", status=1)
+    c.edit("export", "--contacts", user="bob", status=1)
+    c.edit("show", PHONE, user="bob", status=1)
+    wait_for("the audit entry", PATIENCE_S, lambda: "edit.save" in c.tocsinctl("audit", "--user", "bob", "-o", "json").stdout)
+    audit = c.tocsinctl("audit", "-o", "json").stdout
+    assert PHONE in audit
+    c.files["global.yml"]["users"][0] = person("ann", 9)
+    assert "The files have changed the phone contact of user ann" in c.plan()
+    at_edge = [file.read_bytes() for file in Path(c.path("data-fra1-e1")).iterdir() if file.is_file()]
+    for text in audit, c.plan(), c.edit("export").stdout, c.ask("g1", "/api/v1/edits"), Path(c.path("g1.log")).read_text(), at_edge:
+        assert NEW_NUMBER[1:] not in str(text)
+    assert "back to +4915100000001" in c.edit("reset", "user/ann", status=1).stdout
+    assert c.edited() == [PHONE]
+    c.edit("reset", "user/ann", answer="y\n")
+    assert c.edited() == []
+
+
+def test_saving_from_a_file_and_resetting_by_author(c):
+    version = c.setting(LAYERS)["version"]
+    c.write("layers.yml", c.edit("show", LAYERS).stdout.replace("ann", "dan"))
+    c.edit("set", LAYERS, "--file", c.path("layers.yml"), "--if-version", version, user="bob")
+    assert c.setting(LAYERS)["value"] == rotation("dan", "bob")
+    assert "# Edited by bob" in c.edit("show", LAYERS).stdout
+    assert c.ask("g2", f"/api/v1/edits/{LAYERS}", {"value": rotation("cat"), "version": version}, "PUT")[0] == 409
+    c.edit("set", "user/ann/full_name", "Ann Lee")
+    c.edit("reset", "--yes", status=1)
+    c.edit("reset", "user/an", "--yes")
+    c.edit("reset", "--by", "bob", "--yes")
+    assert c.edited() == ["user/ann/full_name"]
+
+
+@pytest.mark.parametrize(("setting", "value", "error"), [
+    ("team/web/escalation", policy({"user": "cat"}), "belongs to another team's file"), ("team/web/escalation", {"steps": []}, "step"),
+    ("team/web/owns", [], "cannot be edited"), (LAYERS, [{"users": ["ann"], "evry": "1w"}], "evry"), (LAYERS, None, "layer"),
+    ("user/ann/time_zone", "Mars/Olympus", "Mars/Olympus"), ("user/ann/full_name", "x" * 40000, "too long"),
+    ("user/eve/full_name", "Eve", "not found")], ids=range(8))
+def test_an_invalid_value_is_rejected(installation, setting, value, error):
+    assert error in installation.set(setting, value, status=1).stderr
+
+
+def test_backups_and_downgrades_keep_edits(c):
+    data = c.path("data-g2")
+    c.set(LAYERS, rotation("cat"))
+    c.tocsinctl("backup", "make", c.path("backup.tar"), "--data", data)
+    c.kill("g2", signal.SIGTERM)
+    assert "reconnect: g2" in c.set(LAYERS, rotation("dan")).stderr
+    assert "would ignore 1 edited setting;" in c.tocsinctl("downgrade", "--data", data, check=False).stderr
+    c.tocsinctl("downgrade", "--data", data, "--ignore-edits")
+    shutil.rmtree(data)
+    c.tocsinctl("restore", c.path("backup.tar"), "--data", data)
+    c.kill("g1")
+    c.start_global("g2")
+    c.wait_ready("g2")
+    assert c.setting(LAYERS)["value"] == rotation("cat")
+    assert request(f"{c.url('g2')}/api/v1/edits/{LAYERS}", user=f"bob:{PASSWORD}", method="DELETE")[0] == 503
+    c.start_global("g1")
+    c.wait_synchronized()
+    assert c.setting(LAYERS)["value"] == rotation("dan")
+
+
+def test_editing_requires_roles_and_a_cluster(tmp_path):
+    with closing(Installation(tmp_path)) as c:
+        c.global_mesh = False
+        c.start_global("g1")
+        assert c.processes["g1"].wait(PATIENCE_S) != 0
+        assert "editing requires a cluster" in (tmp_path / "g1.log").read_text()
+        del c.files["global.yml"]["access"]
+        c.write_files(".")
+        done = c.tocsinctl("check-config", c.path("global.yml"), check=False)
+        assert 'editing requires an "access" section' in done.stdout + done.stderr
