@@ -27,6 +27,7 @@ static const struct cli_table *const tables[] = {
     &cli_token,
     &cli_hash_password,
     &cli_heartbeats,
+    &cli_standby,
     &cli_maintenance,
     &cli_history,
     &cli_explain,

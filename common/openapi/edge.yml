@@ -183,6 +183,55 @@ paths:
   /api/tocsin/v1/session:
     post: {responses: {404: *error}}
     delete: {responses: {404: *error}}
+  /api/v1/standby:
+    get:
+      operationId: getStandby
+      tags: [Incidents on standby]
+      summary: Show whom standby would page now, and the state of the roster
+      description: The response never contains contacts.
+      x-permission: view
+      responses:
+        <<: *rejections
+        200:
+          description: The standby steps with their current recipients.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [site, active, roster, steps]
+                properties:
+                  v: *integer
+                  site: *text
+                  active: {type: boolean, description: Whether the edge is on standby.}
+                  roster:
+                    type: object
+                    required: [state]
+                    properties:
+                      state: {type: string, enum: [unused, missing, current, outdated, expired]}
+                      updated_at: {type: string, format: date-time, description: When a global node sent the roster.}
+                      age_ms: *integer
+                      expires_at: {type: string, format: date-time, description: When its shifts end.}
+                      users: {type: array, items: *text}
+                  steps:
+                    type: array
+                    items:
+                      type: object
+                      required: [step, recipients]
+                      properties:
+                        step: *integer
+                        after_ms: {type: integer, description: The time since the first page. Absent if the step is skipped.}
+                        recipients:
+                          type: array
+                          items:
+                            type: object
+                            required: [receiver, fixed]
+                            properties:
+                              receiver: *text
+                              fixed: {type: boolean, description: Whether the recipient works without a roster.}
+                              schedule: *text
+                              user: *text
+                              skipped: {type: string, description: Why the recipient would not be paged.}
+        404: *error
   /api/v1/incidents:
     get:
       operationId: listIncidents

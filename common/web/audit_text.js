@@ -59,6 +59,7 @@ export const ACTIONS = Object.assign({
   "silence.preview": "Preview silence",
   "silence.show": "View silence",
   "site.list": "List sites",
+  "standby.show": "View standby steps",
   "status.show": "View status",
   "target.list": "List possible responders",
   "team.list": "List teams",

@@ -1,6 +1,7 @@
 /* The status view, which shows whether paging works, and this node's version, peers and configuration. */
 import { nodeInfo } from "./node_info.js";
 import { callApi, count, element, labelOf, link, send, timeoutSignal } from "./page.js";
+import { standbyPanel } from "./standby_steps.js";
 import { answerPanels, loadAnswer, nodesPanel } from "./status_answer.js";
 import { edge } from "./tier.js";
 import { timeDistance, when } from "./times.js";
@@ -101,13 +102,14 @@ export async function status() {
   /** @type {[import("./node_info.js").NodeInfo, {files: FileSet[]}, import("./status_answer.js").Answer | undefined]} */
   const [info, { files }, answer] = await Promise.all([nodeInfo(), callApi("api/tocsin/v1/files"), edge ? undefined : loadAnswer()]);
   const found = problems(cluster, files);
+  const standby = edge && info.site ? [await standbyPanel()] : [];
   document.title = "Status";
   return [
     heading("Status", { news: [answer?.summary ?? "", ...found].join(" ").trim(),
       actions: [button("Reload configuration", confirmReload, { shape: "history", denied: info.denied["config.reload"], attributes: { id: "reload" } })] }),
     element("div", {}, ...(Date.now() - reloadedAt < CONFIRMATION_MS ? [banner("fine", "The configuration was reloaded.")] : []),
       ...found.map(text => banner("critical", text))),
-    element("div", { class: "status-panels" }, ...(answer ? answerPanels(answer) : [])),
+    element("div", { class: "status-panels" }, ...(answer ? answerPanels(answer) : standby)),
     element("div", { class: "grid status-panels" }, element("div", {}, nodePanel(s, info), filesPanel(files)),
       element("div", {}, ...(cluster.globalNodes?.length ? [globalNodesPanel(cluster.globalNodes)] : []), answer ? nodesPanel(answer) : peersPanel(cluster))),
     ...(s.config?.original ? [panel("Configuration", [padded(element("pre", { tabindex: "0" }, s.config.original))])] : []),

@@ -45,6 +45,8 @@
 #include "edge/core/node/node_internal.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/relay/peer_mirrors.h"
+#include "edge/core/relay/peer_roster.h"
+#include "edge/core/roster/stored_roster.h"
 #include "edge/core/sender_alerts/peer_sync.h"
 #include "edge/core/sender_alerts/replies.h"
 #include "edge/core/sender_alerts/sender_alerts.h"
@@ -145,6 +147,7 @@ static void on_rows_lost(struct edge *e, struct out *out)
 {
     edge_cluster_put_rows(e, out);
     sender_alerts_rewrite_rows(e);
+    stored_roster_put_row(e, out);
 }
 
 static int64_t reopen_window_ms(const struct edge *e)
@@ -174,6 +177,7 @@ static const struct gossip_part_type gossip_parts[] = {
     {PART_SENDERS, sender_sync_receive, sender_sync_send},
     {PART_ALERTS, alert_sharing_receive, alert_sharing_send},
     {PART_PEER_MIRRORS, peer_mirrors_receive, peer_mirrors_send},
+    {PART_ROSTER, peer_roster_receive, peer_roster_send},
     {PART_STANDBY, standby_gossip_receive, NULL},
 };
 
@@ -279,6 +283,8 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         r = edge_mute_restore(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_GROUP)
         r = groups_restore(e->groups, row->key, row->value, &err);
+    else if (row->kind == EDGE_ROW_ROSTER)
+        r = stored_roster_restore(e, row->value, &err);
     else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_FOLLOWUP ||
              row->kind == EDGE_ROW_OUTAGE)
         standby_restore(e, e->standby, row, now);
@@ -609,6 +615,8 @@ static void free_modules(struct edge *e)
     edge_silences_free(e->modules.silences);
     edge_routes_free(e->modules.routes);
     sender_alerts_free(e->modules.sender_alerts);
+    free(e->modules.peer_roster);
+    stored_roster_free(e->modules.roster);
     peer_mirrors_free(e->modules.peer_mirrors);
     alert_sharing_free(e->modules.alert_sharing);
     free(e->modules.snitch);
@@ -729,6 +737,8 @@ static void new_modules(struct edge *e)
     e->modules.sender_alerts = sender_alerts_new();
     e->modules.alert_sharing = alert_sharing_new();
     e->modules.peer_mirrors = peer_mirrors_new();
+    e->modules.roster = stored_roster_new();
+    e->modules.peer_roster = peer_roster_new();
     e->modules.routes = edge_routes_new();
     e->modules.silences = edge_silences_new(e->options.seed);
 }
@@ -752,6 +762,7 @@ struct engine *edge_new(const struct edge_options *options)
     /* The uplink exists even without a federation file, so that its rows are preserved while
      * federation is turned off. */
     e->uplink = uplink_new(standby_uplink_hooks(e->standby), e->options.external_url);
+    uplink_set_roster_hooks(e->uplink, stored_roster_hooks(e));
     e->hooks = &alert_hooks;
     new_modules(e);
     groups_set_late(e->groups, edge_cluster_flush_delay_ms, e);

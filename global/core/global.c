@@ -71,6 +71,7 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/rosters/rosters.h"
 #include "global/core/shutdown.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -242,6 +243,7 @@ static void release_retired(struct global *g)
 static void on_schedules_changed(struct global *g)
 {
     oncall_gaps_rescan(g);
+    rosters_invalidate(g);
     shift_watch_recheck(g);
     shift_notices_recheck(g);
     absence_notices_recheck(g);
@@ -405,6 +407,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
         wake = min_i64(wake, shift_notices_run(g, out));
         wake = min_i64(wake, absence_notices_run(g, out));
     }
+    wake = min_i64(wake, rosters_run(g));
     opt_outs_step(g, out);
     return min_i64(wake, node_status_publish(g, out));
 }
@@ -523,6 +526,12 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
 
 /* ---- construction and destruction ---- */
 
+static void on_duty_change(struct global *g, struct site *site, struct out *out)
+{
+    incident_on_duty_change(g, site, out);
+    rosters_review(g, site);
+}
+
 static void on_member(struct global *g, struct member *m, enum member_change change,
                       struct out *out)
 {
@@ -540,7 +549,7 @@ static const struct global_events events = {
     .resolved_elsewhere = incident_resolved_elsewhere,
     .on_contact_change = node_status_contact_changed,
     .on_site_heard = unreachable_on_contact,
-    .on_duty_change = incident_on_duty_change,
+    .on_duty_change = on_duty_change,
     .on_clock = incident_on_clock,
     .on_node_gone = incident_on_node_gone,
     .on_silent_node = incident_on_silent_node,
@@ -599,6 +608,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->lifecycle = lifecycle_new();
     m->retention = retention_new();
     m->owners = owners_new();
+    m->rosters = rosters_new();
     m->standby_timeline = standby_timeline_new();
     m->job_heartbeats = job_heartbeats_new();
     m->snitch = global_snitch_new();
@@ -656,6 +666,7 @@ static void free_modules(struct global *g)
     global_snitch_free(g);
     job_heartbeats_free(g);
     free(node_modules(g)->standby_timeline);
+    free(node_modules(g)->rosters);
     free(node_modules(g)->owners);
     free(node_modules(g)->retention);
     free(node_modules(g)->lifecycle);

@@ -24,11 +24,11 @@ RUNTIME = f"{SHARED} common/io"
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
-                    "template/defaults template integrations integrations/services receivers route config alerts group notify monitoring "
-                    "api api/overview access web")),
-    "edge/core": (SHARED, "config node spool uplink alerts cluster standby relay standby_api health senders sender_alerts api ."),
+                    "template/defaults template integrations integrations/services receivers roster route config alerts group notify "
+                    "monitoring api api/overview access web")),
+    "edge/core": (SHARED, "config node spool uplink alerts cluster roster standby relay standby_api health senders sender_alerts api ."),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall edits silences incident firings "
-                             "paging inhibition "
+                             "paging inhibition rosters "
                              "handover lifecycle standby health status federation webhooks preview report listing directory access "
                              "schedules edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),

@@ -97,6 +97,7 @@ struct cli_commands {
 
 /* The command tables. common/cli/main.c lists them in the order in which --help shows them
  * within each of the sections that help.c defines. */
+extern const struct cli_table cli_standby;
 extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_config, cli_cluster,
     cli_template, cli_receivers, cli_incidents, cli_incident_create, cli_incident_actions,
     cli_incident_pages, cli_sites_and_teams, cli_pki, cli_heartbeats, cli_maintenance,

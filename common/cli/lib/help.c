@@ -98,7 +98,7 @@ static const struct {
     {"Incidents", "incidents digest"},
     {"Teams and on-call schedules", "teams oncall schedule test-page simulate plan report"},
     {"Status and troubleshooting",
-     "status explain history audit duplicates latency compare-paging sites cluster"},
+     "status explain history audit duplicates latency compare-paging sites standby cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "
                                 "receivers hash-password capacity edit"},
     {"Logins and API tokens", "login logout whoami token"},

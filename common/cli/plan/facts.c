@@ -75,6 +75,20 @@ static void show_set(struct builder *b, const char *attribute, const struct str 
     commit(b, false, attribute);
 }
 
+static void show_rosters(struct builder *b, const struct global_config *c)
+{
+    for (size_t i = 0; i < c->rosters_n; i++) {
+        const struct roster_entry *e = &c->rosters[i];
+
+        show_set(b, arena_fmt(b->arena, "rosters[%zu].sites", i).p, e->sites.v, e->sites.n);
+        show_set(b, arena_fmt(b->arena, "rosters[%zu].schedules", i).p, e->schedules.v,
+                 e->schedules.n);
+        show_set(b, arena_fmt(b->arena, "rosters[%zu].users", i).p, e->users.v, e->users.n);
+        show_set(b, arena_fmt(b->arena, "rosters[%zu].contacts", i).p, e->contacts.v,
+                 e->contacts.n);
+    }
+}
+
 static void show_duration(struct builder *b, const char *attribute, int64_t ms)
 {
     if (ms != 0)
@@ -466,6 +480,7 @@ static void describe_settings(struct builder *b, const struct global_config *c)
         buf_add_fmt(&b->value, STR_FMT " " STR_FMT "\n", STR_ARG(c->nodes[i].name),
                     STR_ARG(c->nodes[i].url));
     commit(b, true, "globals");
+    show_rosters(b, c);
     hide(b, "web_url", c->web_url);
     hide(b, "cluster.secret_file", c->secret_file);
     hide_section(b, "snitch", &snitch_section, &c->snitch);

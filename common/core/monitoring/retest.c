@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
 #include "common/base/text/time_text.h"
+#include "common/core/model/user_copy.h"
 
 #define COMPONENT "retest"
 #define RESOLVE_GIVE_UP_MS MS_PER_H
@@ -13,6 +14,7 @@ struct message {
     struct retest test;
     uint64_t request_id; /* 0 for the resolved notification. */
     int64_t began_wall_ms;
+    struct arena *arena; /* Holds the user, because a roster can be replaced during the test. */
     char entry[];
 };
 
@@ -23,6 +25,8 @@ static void add_message(struct outbox *o, const struct retest *t, uint64_t reque
 
     m->outbox = o;
     m->test = *t;
+    m->arena = arena_new(256);
+    m->test.user = user_copy(m->arena, t->user);
     m->test.entry.p = memcpy(m->entry, t->entry.p, t->entry.n);
     m->request_id = request_id;
     m->began_wall_ms = began_wall_ms;
@@ -72,6 +76,7 @@ static const struct notice *build(void *engine UNUSED, struct outbox_message *ou
 static void remove_message(struct message *m, struct out *out)
 {
     outbox_remove(m->outbox, &m->outgoing, out);
+    arena_free(m->arena);
     free(m);
 }
 

@@ -13,7 +13,7 @@ extern const struct outbox_kind retest_kind;
 struct retest {
     /* The sets in which the node records failures. The second one may be NULL. */
     struct outages *outages[2];
-    void *config; /* The current configuration, which owns `receiver` and `user`. */
+    void *config; /* The current configuration, which owns `receiver`. */
     struct str entry;
     const struct receiver *receiver; /* NULL if the configuration has none for the entry. */
     const struct user *user;         /* NULL for a shared receiver. */

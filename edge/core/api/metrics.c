@@ -25,6 +25,7 @@
 #include "edge/core/health/snitch.h"
 #include "edge/core/node/node.h"
 #include "edge/core/relay/peer_mirrors.h"
+#include "edge/core/roster/stored_roster.h"
 #include "edge/core/sender_alerts/status_api.h"
 #include "edge/core/standby/standby.h"
 #include "edge/core/uplink/metrics.h"
@@ -266,6 +267,7 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
         uplink_metrics(edge_uplink(e), m, now);
     if (edge_is_federated(e) && edge_config(e)->federation->standby.steps_n > 0)
         standby_metrics(edge_standby(e), m);
+    stored_roster_metrics(e, m);
 }
 
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,

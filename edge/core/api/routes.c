@@ -36,6 +36,7 @@
 #include "edge/core/standby_api/bulk_actions.h"
 #include "edge/core/standby_api/incidents_api.h"
 #include "edge/core/standby_api/links.h"
+#include "edge/core/standby_api/steps_api.h"
 #include "edge/core/uplink/status.h"
 
 #include <stdlib.h>
@@ -619,6 +620,7 @@ static const struct route_row {
     ROUTE("GET", "/api/status.v3.StatusService/GetStatus", VIEW, "status.show", 0, get_status),
     ROUTE("POST", "/api/status.v3.StatusService/GetStatus", VIEW, "status.show", ENDPOINT_UNAUDITED, get_status),
 
+    ROUTE("GET", "/api/v1/standby", VIEW, "standby.show", 0, standby_steps_get),
     ROUTE("GET", "/api/v1/incidents", VIEW, "incident.list", 0, serve_standby),
     ROUTE("POST", "/api/v1/incidents/acts", RESPOND, "incident.bulk", 0, serve_standby),
     ROUTE("GET", "/api/v1/incidents/{id}", VIEW, "incident.show", 0, serve_standby),

@@ -123,6 +123,12 @@ const struct receiver *edge_config_find_receiver(const struct edge_config *c, st
     return r == NULL && c->federation != NULL ? receivers_find(&c->federation->receivers, name) : r;
 }
 
+static void mark_receiver(const struct edge_config *c, const struct receiver *r, bool *used)
+{
+    if (receivers_find(&c->am->receivers, r->name) == r)
+        used[r->index] = true;
+}
+
 void edge_config_mark_receivers(const struct edge_config *c, bool *used)
 {
     const struct federation_config *f = c->federation;
@@ -131,12 +137,12 @@ void edge_config_mark_receivers(const struct edge_config *c, bool *used)
     for (size_t i = 0; f != NULL && i < f->fallbacks_n; i++)
         used[f->fallbacks[i].to->index] = true;
     for (size_t i = 0; f != NULL && i < f->standby.steps_n; i++) {
-        for (size_t k = 0; k < f->standby.steps[i].notify_n; k++) {
-            const struct receiver *r = f->standby.steps[i].notify[k];
+        const struct standby_step *step = &f->standby.steps[i];
 
-            if (receivers_find(&c->am->receivers, r->name) == r)
-                used[r->index] = true;
-        }
+        for (size_t k = 0; k < step->notify_n; k++)
+            mark_receiver(c, step->notify[k], used);
+        for (size_t k = 0; k < step->roster.n; k++)
+            mark_receiver(c, step->roster.v[k].receiver, used);
     }
 }
 

@@ -29,6 +29,13 @@ struct fallback {
     int64_t after_ms;
 };
 
+/* A recipient of a standby step whom the roster supplies. */
+struct roster_target {
+    struct str schedule, user; /* Exactly one is set. */
+    const struct receiver *receiver;
+    const struct str_list *contacts; /* For each of its integrations, the contact keys it needs. */
+};
+
 /* The escalation steps that the edges use while no global node can page for the site. After the
  * last step, the steps repeat from the first. */
 struct standby_config {
@@ -36,14 +43,19 @@ struct standby_config {
      * that it never expires. */
     int64_t ack_timeout_ms;
     struct standby_step {
-        const struct receiver **notify;
+        const struct receiver **notify; /* The fixed recipients. */
         /* For each receiver in `notify`, the only user who reads its pages, or "" if none is
          * configured. */
         const struct str *users;
         size_t notify_n;
+        struct {
+            struct roster_target *v;
+            size_t n;
+        } roster;
     } * steps;
     int64_t *delays_ms; /* For each step, the delay before the next one. */
     size_t steps_n;     /* 0 if standby paging is not configured */
+    bool needs_roster;
 };
 
 /* The heartbeats and events that this edge expects to receive, and the snitch (an external dead

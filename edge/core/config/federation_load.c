@@ -4,7 +4,11 @@
 #include "common/base/text/search.h"
 #include "common/core/model/ack_link_key.h"
 #include "common/core/model/cert_identity.h"
+#include "common/core/roster/needed_contacts.h"
+#include "common/core/roster/roster.h"
 #include "common/core/schema/matchers_load.h"
+
+#include <errno.h>
 
 struct federation_loader {
     /* must be first, because parse callbacks cast it back to this struct */
@@ -32,8 +36,8 @@ static bool only_prints_user_field(struct str text)
 static void report_user_fields(struct config_loader *l, const struct yaml_node *n, bool is_paged)
 {
     static const char problem[] =
-        ".User is empty at an edge, so a standby page cannot use its "
-        "contacts; write the phone number or address in the receiver instead";
+        ".User is empty at an edge unless the standby step names a schedule or a roster_user; "
+        "for a fixed recipient, write the phone number or address in the receiver instead";
 
     if (n->kind == YAML_SCALAR && str_contains(n->text, STR("{{")) &&
         str_contains(n->text, STR(".User."))) {
@@ -47,13 +51,18 @@ static void report_user_fields(struct config_loader *l, const struct yaml_node *
 }
 
 /* Reads the YAML, because the steps have no receivers if the file is checked on its own. */
-static bool names_receiver(const struct yaml_node *n, struct str name)
+static bool names_receiver(const struct yaml_node *n, struct str name, bool for_roster)
 {
+    const struct yaml_node *receiver = n != NULL ? yaml_find(n, "receiver") : NULL;
+
+    if (receiver != NULL) {
+        bool uses_roster = yaml_find(n, "schedule") != NULL || yaml_find(n, "roster_user") != NULL;
+
+        return uses_roster == for_roster && str_eq(receiver->text, name);
+    }
     for (size_t i = 0; n != NULL && (n->kind == YAML_LIST || n->kind == YAML_MAP) && i < n->n;
          i++) {
-        if ((n->kind == YAML_MAP && str_eq_c(n->keys[i], "receiver") &&
-             str_eq(n->items[i]->text, name)) ||
-            names_receiver(n->items[i], name))
+        if (names_receiver(n->items[i], name, for_roster))
             return true;
     }
     return false;
@@ -62,12 +71,15 @@ static bool names_receiver(const struct yaml_node *n, struct str name)
 static void check_user_fields(struct config_loader *l, const struct yaml_node *root)
 {
     const struct yaml_node *all = yaml_find(root, "receivers");
+    const struct yaml_node *standby = yaml_find(root, "standby");
 
     for (size_t i = 0; all != NULL && all->kind == YAML_LIST && i < all->n; i++) {
         const struct yaml_node *name = yaml_find(all->items[i], "name");
+        bool is_fixed = name != NULL && names_receiver(standby, name->text, false);
+        bool is_for_roster = name != NULL && names_receiver(standby, name->text, true);
 
-        report_user_fields(l, all->items[i],
-                           name != NULL && names_receiver(yaml_find(root, "standby"), name->text));
+        if (is_fixed || !is_for_roster)
+            report_user_fields(l, all->items[i], is_fixed);
     }
 }
 
@@ -117,7 +129,7 @@ static bool check_receiver(struct config_loader *l, int line, struct str name)
 /* ---- standby ---- */
 
 struct notify_text {
-    struct str receiver, user;
+    struct str receiver, user, schedule, roster_user;
 };
 
 struct step_text {
@@ -148,21 +160,42 @@ static void parse_receiver(struct config_loader *l, const struct yaml_node *n, v
                     STR_ARG(str_sub(*name, 0, 100)));
 }
 
-static void parse_user(struct config_loader *l, const struct yaml_node *n, void *ret)
+static void parse_name(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
+    const char *key = l->field->name;
     struct str *name = ret;
     bool valid;
 
-    *name = config_str(l, n, "user");
+    *name = config_str(l, n, key);
     valid = name->n <= ACK_LINK_NAME_MAX;
     for (size_t i = 0; i < name->n && valid; i++)
         valid =
             ascii_is_alnum(name->p[i]) || (name->p[i] != '\0' && strchr("._-", name->p[i]) != NULL);
     if (!valid)
         config_error(l, n->line,
-                     "invalid user name \"" STR_FMT
+                     "invalid %s name \"" STR_FMT
                      "\"; use 1 to %d letters, digits, periods, underscores or hyphens",
-                     STR_ARG(str_sub(*name, 0, ACK_LINK_NAME_MAX + 7)), ACK_LINK_NAME_MAX);
+                     key, STR_ARG(str_sub(*name, 0, ACK_LINK_NAME_MAX + 7)), ACK_LINK_NAME_MAX);
+}
+
+static bool is_from_roster(const struct notify_text *t)
+{
+    return t->schedule.n > 0 || t->roster_user.n > 0;
+}
+
+static int check_notify(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct notify_text *t = config;
+
+    if ((t->user.n > 0) + (t->schedule.n > 0) + (t->roster_user.n > 0) > 1)
+        return err_set(err, -EINVAL, "only one of user, schedule and roster_user can be set");
+    /* USER/RECEIVER must fit into the stored records. */
+    if (is_from_roster(t) && t->receiver.n > ROSTER_NAME_MAX)
+        return err_set(
+            err, -EINVAL,
+            "the name of a receiver for a schedule or a roster_user is too long (maximum %d bytes)",
+            ROSTER_NAME_MAX);
+    return 0;
 }
 
 #define KEYS_OF struct notify_text
@@ -174,9 +207,19 @@ static const struct config_field notify_fields[] = {
         "Name of the person who receives this receiver's pages. If set, pages include a link that "
         "acknowledges the incident as this user without logging in, so set it only for personal "
         "receivers.",
-        .type = "string", .parse = parse_user),
+        .type = "string", .parse = parse_name),
+    KEY(schedule, CUSTOM,
+        "Schedule of the global tier whose on-call users are paged through `receiver`, with their "
+        "contacts in `.User`. It must be listed under `rosters` in `global.yml`. A user who lacks "
+        "a contact that the receiver needs is skipped.",
+        .type = "string", .parse = parse_name),
+    KEY(roster_user, CUSTOM,
+        "Like `schedule`, but names one user of the global tier. Set at most one of `user`, "
+        "`schedule` and `roster_user`.",
+        .type = "string", .parse = parse_name),
 };
-static const struct config_section notify_section = {"notify", KEYS(notify_fields)};
+static const struct config_section notify_section = {"notify", KEYS(notify_fields),
+                                                     .check = check_notify};
 
 #undef KEYS_OF
 #define KEYS_OF struct step_text
@@ -193,7 +236,9 @@ static const struct config_section step_section = {"step", KEYS(step_fields)};
 #define KEYS_OF struct standby_text
 static const struct config_field standby_fields[] = {
     KEY(steps, SECTIONS,
-        "Escalation steps, which run in order and repeat until the incident is acknowledged.",
+        "Escalation steps, which run in order and repeat until the incident is acknowledged. A "
+        "step that has no one to page is skipped. At least one recipient must be fixed, which "
+        "means that it has no `schedule` or `roster_user`.",
         .required = true, .min = 1, .section = &step_section),
     KEY_AT(ack_timeout, ack_timeout_ms, DURATION,
            "How long an acknowledgement lasts for an incident that opened on standby. If `0`, it "
@@ -209,10 +254,21 @@ static const struct config_section standby_section = {"standby", KEYS(standby_fi
 static bool repeats_receiver(const struct notify_text *v, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (str_eq(v[i].receiver, v[n].receiver))
+        if (!is_from_roster(&v[i]) && str_eq(v[i].receiver, v[n].receiver))
             return true;
     }
     return false;
+}
+
+static struct roster_target roster_target_of(const struct notify_text *t, const struct receiver *r,
+                                             struct arena *a)
+{
+    size_t n = r != NULL ? r->n : 0;
+    struct str_list *contacts = ARENA_ARRAY(a, struct str_list, n + 1);
+
+    for (size_t i = 0; i < n; i++)
+        contacts[i] = integration_needed_contacts(&r->v[i], a);
+    return (struct roster_target){t->schedule, t->roster_user, r, contacts};
 }
 
 static void resolve_step(const struct federation_loader *l, const struct step_text *text,
@@ -223,12 +279,27 @@ static void resolve_step(const struct federation_loader *l, const struct step_te
 
     ret->users = users;
     ret->notify = ARENA_ARRAY(l->base.arena, const struct receiver *, text->notify.n);
+    ret->roster.v = ARENA_ARRAY(l->base.arena, struct roster_target, text->notify.n);
     for (size_t i = 0; i < text->notify.n; i++) {
-        if (repeats_receiver(v, i))
-            continue;
-        users[ret->notify_n] = v[i].user;
-        ret->notify[ret->notify_n++] = l->am != NULL ? find_step_receiver(l, v[i].receiver) : NULL;
+        const struct receiver *r = l->am != NULL ? find_step_receiver(l, v[i].receiver) : NULL;
+
+        if (is_from_roster(&v[i])) {
+            ret->roster.v[ret->roster.n++] = roster_target_of(&v[i], r, l->base.arena);
+        } else if (!repeats_receiver(v, i)) {
+            users[ret->notify_n] = v[i].user;
+            ret->notify[ret->notify_n++] = r;
+        }
     }
+}
+
+/* The receiver is NULL if it is undefined or the file is checked on its own. */
+static bool works_without_roster(const struct receiver *r, struct arena *a)
+{
+    for (size_t i = 0; r != NULL && i < r->n; i++) {
+        if (integration_needed_contacts(&r->v[i], a).n == 0)
+            return true;
+    }
+    return r == NULL;
 }
 
 static void parse_standby(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -237,6 +308,7 @@ static void parse_standby(struct config_loader *l, const struct yaml_node *n, vo
     struct standby_config *c = ret;
     struct standby_text text = {0};
     const struct step_text *steps;
+    bool has_fixed = false;
 
     if (n->kind == YAML_NULL)
         return;
@@ -247,9 +319,17 @@ static void parse_standby(struct config_loader *l, const struct yaml_node *n, vo
     for (size_t i = 0; i < text.steps.n; i++) {
         resolve_step(fl, &steps[i], &c->steps[i]);
         c->delays_ms[i] = steps[i].delay_ms;
+        c->needs_roster |= c->steps[i].roster.n > 0;
+        for (size_t k = 0; k < c->steps[i].notify_n; k++)
+            has_fixed |= works_without_roster(c->steps[i].notify[k], l->arena);
     }
     c->steps_n = text.steps.n;
     c->ack_timeout_ms = text.ack_timeout_ms;
+    if (c->needs_roster && !has_fixed)
+        config_error(
+            l, n->line,
+            "standby.steps has no fixed recipient, so no one would be paged without a roster; add "
+            "a receiver that contains its own address, without schedule or roster_user");
 }
 
 static void check_covers(struct config_loader *l, const struct yaml_node *n, void *ret UNUSED)

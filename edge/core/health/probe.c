@@ -4,14 +4,17 @@
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/receiver_report.h"
+#include "common/core/roster/address_hashes.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/first_alert.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/probe_paths.h"
+#include "edge/core/health/probe_roster.h"
 #include "edge/core/health/probe_senders.h"
 #include "edge/core/health/probe_silences.h"
 #include "edge/core/node/node.h"
+#include "edge/core/roster/recipients.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/status.h"
@@ -29,8 +32,7 @@ static void check_outages(const struct edge *e, const char *node, const struct o
                              .p;
 
     for (const struct outage *o = all->all; o != NULL; o = o->hh.next) {
-        if (entry_integration(o->entry, edge_config_find_receiver(
-                                            edge_config(e), entry_recipient(o->entry))) != NULL)
+        if (entry_integration(o->entry, edge_entry_recipient(e, o->entry).receiver) != NULL)
             findings_add_outage(f, node, option, o, 0, pages, now.mono_ms);
     }
 }
@@ -45,13 +47,14 @@ static void add_receivers(const struct edge *e, const struct receivers *from,
     }
 }
 
-static void add_deliveries(const struct outages *from, struct now now, struct receiver_reports *all)
+static void add_deliveries(const struct edge *e, const struct outages *from, struct now now,
+                           struct receiver_reports *all)
 {
     for (const struct last_delivery *d = from->deliveries; d != NULL; d = d->hh.next) {
-        struct str name = entry_recipient(d->entry);
+        const struct receiver *to = edge_entry_recipient(e, d->entry).receiver;
 
         VEC_EACH (all, struct receiver_report, r) {
-            if (str_eq(r->name, name))
+            if (to != NULL && str_eq(r->name, to->name))
                 r->ago_ms = min_i64(r->ago_ms, now.mono_ms - d->mono_ms);
         }
     }
@@ -67,8 +70,8 @@ static void write_receivers(const struct edge *e, struct now now, struct json_wr
         return;
     add_receivers(e, &edge_config(e)->federation->receivers, &all);
     add_receivers(e, &edge_config(e)->am->receivers, &all);
-    add_deliveries(s->pages.attempts.outages, now, &all);
-    add_deliveries(notifier_outages(edge_notifier(e)), now, &all);
+    add_deliveries(e, s->pages.attempts.outages, now, &all);
+    add_deliveries(e, notifier_outages(edge_notifier(e)), now, &all);
     receiver_reports_write(w, &all, REPORTED_RECEIVERS_MAX);
     VEC_CLEAR(&all);
 }
@@ -88,7 +91,7 @@ static void check_standby(const struct edge *e, const char *node, struct now now
     else if (s->on)
         findings_add(f, CHECK_STANDBY, CHECK_WARNING,
                      "Wait a minute. If standby continues, see the edge's log.",
-                     "Standby is active on %s, so its pages bypass teams and schedules.", node);
+                     "Standby is active on %s, so its pages bypass the teams' policies.", node);
     json_key_array(w, "standby_users");
     for (size_t i = 0; i < c->standby.steps_n; i++) {
         const struct standby_step *step = &c->standby.steps[i];
@@ -96,11 +99,16 @@ static void check_standby(const struct edge *e, const char *node, struct now now
         for (size_t k = 0; k < step->notify_n; k++) {
             findings_try_page(f, CHECK_STANDBY, node, &s->pages, step->notify[k], NULL, c->site,
                               now);
-            if (step->users[k].n > 0)
-                JSON_OBJECT(w, KV("step", i + 1), KV("user", step->users[k]));
+            if (step->users[k].n == 0)
+                continue;
+            json_open_object(w);
+            JSON_PUT(w, KV("step", i + 1), KV("user", step->users[k]));
+            address_hashes_write(w, step->notify[k]);
+            json_close_object(w);
         }
     }
     json_close_array(w);
+    probe_check_roster(e, node, now, f);
     check_outages(e, node, s->pages.attempts.outages, true, now, f);
 }
 

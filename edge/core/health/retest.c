@@ -2,6 +2,7 @@
 
 #include "common/core/monitoring/retest.h"
 #include "edge/core/node/node.h"
+#include "edge/core/roster/recipients.h"
 #include "edge/core/standby/standby_internal.h"
 
 struct edge_retest {
@@ -32,8 +33,10 @@ void edge_retest_post(struct edge *e, const struct engine_request *r, struct now
         .config = edge_config(e),
         .entry = retest_entry(r, out_arena(out)),
         .external_url = edge_options(e)->external_url};
+    const struct standby_recipient to = edge_entry_recipient(e, t.entry);
 
-    t.receiver = edge_config_find_receiver(edge_config(e), entry_recipient(t.entry));
+    t.receiver = to.receiver;
+    t.user = to.person;
     if (str_eq_c(r->method, "POST"))
         retest_start(&edge_modules(e)->retest->outbox, &t, r, now, out);
     else

@@ -86,6 +86,8 @@ struct edge_modules {
     struct sender_alerts *sender_alerts;
     struct alert_sharing *alert_sharing;
     struct peer_mirrors *peer_mirrors;
+    struct stored_roster *roster;
+    struct peer_roster *peer_roster;
     struct edge_routes *routes;
     struct edge_silences *silences;
     struct edge_overview *overview;

@@ -25,7 +25,8 @@ enum edge_row_kind {
     EDGE_ROW_SENDER = 23,       /* written by earlier versions only, and ignored */
     EDGE_ROW_SENDER_ALERT = 24, /* the triggers and resolves of one deduplication key */
     EDGE_ROW_OUTAGE = 25,       /* the last failure of a standby receiver */
-    EDGE_ROW_RESOLVE = 26       /* the last episode of a recently resolved alert */
+    EDGE_ROW_RESOLVE = 26,      /* the last episode of a recently resolved alert */
+    EDGE_ROW_ROSTER = 27        /* the site's roster */
 };
 
 /* Row kinds whose rows may be restored in any order within the kind. These rows can be numerous and

@@ -5,15 +5,21 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/standby_internal.h"
 
-/* ---- lookups: every target is a shared receiver, and there are no users or schedules ---- */
+/* ---- lookups: `decide` treats every recipient as a shared receiver, without rules or shifts ----
+ */
 
 static void add_contacts(const void *context, struct addressee who, struct contacts *ret)
 {
     const struct standby_input *of = context;
-    const struct standby_step *steps = edge_config(of->e)->federation->standby.steps;
+    struct standby_recipients all;
 
-    for (size_t n = 0; who.kind == TO_STEP && n < steps[who.step].notify_n; n++)
-        *VEC_PUSH(ret) = (struct contact){.target = steps[who.step].notify[n]->name};
+    if (who.kind != TO_STEP)
+        return;
+    if (ret->strings == NULL)
+        ret->strings = arena_new(512);
+    all = standby_recipients_from(of->e, (size_t)who.step, of->wall_ms, ret->strings);
+    VEC_EACH (&all, const struct standby_recipient, to)
+        *VEC_PUSH(ret) = (struct contact){.target = to->target};
 }
 
 static bool target_is(const void *context, const char *target UNUSED, enum target_trait trait)
@@ -65,6 +71,7 @@ const struct decide_input *standby_input(struct standby_input *ret, const struct
 
     ret->e = e;
     ret->i = i;
+    ret->wall_ms = now.wall_ms;
     ret->in = (struct decide_input){
         .facts = &i->facts,
         .step_began_ms = i->began_mono_ms,

@@ -10,6 +10,7 @@ struct standby_incident;
 struct standby_input {
     const struct edge *e;
     const struct standby_incident *i;
+    int64_t wall_ms; /* Selects the shifts of the roster. */
     struct decide_input in;
 };
 

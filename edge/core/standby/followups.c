@@ -47,6 +47,7 @@ void tracked_page_drop(struct standby_followups *t, struct followup_message *p, 
         out_delete(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id));
     p->fact->message = NULL;
     facts_forget_sent_page(&p->incident->facts, p->fact);
+    arena_free(p->arena);
     free(p);
 }
 
@@ -122,7 +123,8 @@ static bool is_open_in_service(const struct followup_message *p, const struct st
            p->r.open_until_wall_ms <= now.wall_ms + to->retrigger_ms;
 }
 
-void standby_followups_continue_page(const struct standby_incident *i, const struct receiver *r,
+void standby_followups_continue_page(const struct standby_incident *i,
+                                     const struct standby_recipient *r,
                                      const struct receiver_integration *to, struct now now,
                                      struct notice_page *ret, struct arena *a)
 {
@@ -130,7 +132,7 @@ void standby_followups_continue_page(const struct standby_incident *i, const str
     const struct followup_message *last = NULL;
 
     VEC_EACH (&i->facts.paged, struct sent_page *, p) {
-        if (str_eq_c(r->name, (*p)->target) && str_eq_c(integration, (*p)->integration))
+        if (str_eq_c(r->target, (*p)->target) && str_eq_c(integration, (*p)->integration))
             last = (*p)->message;
     }
     if (last == NULL || !is_open_in_service(last, i, to, now))
@@ -141,7 +143,7 @@ void standby_followups_continue_page(const struct standby_incident *i, const str
 }
 
 static struct tracked_page_row new_row(const struct edge *e, const struct standby_incident *i,
-                                       const struct receiver *r,
+                                       const struct standby_recipient *r,
                                        const struct receiver_integration *to, int64_t wall_ms)
 {
     struct tracked_page_row row = {.at_wall_ms = wall_ms,
@@ -154,7 +156,7 @@ static struct tracked_page_row new_row(const struct edge *e, const struct standb
     (void)snprintf(row.incident, sizeof(row.incident), "%s", i->r.id);
     (void)snprintf(row.shown_id, sizeof(row.shown_id), "%s", standby_display_id(i));
     str_copy(row.title, sizeof(row.title), str_sub(str_from(i->title), 0, sizeof(row.title) - 1));
-    str_copy(row.receiver, sizeof(row.receiver), r->name);
+    str_copy(row.receiver, sizeof(row.receiver), r->target);
     (void)snprintf(row.integration, sizeof(row.integration), "%s[%zu]", to->integration->name,
                    to->index);
     return row;
@@ -172,7 +174,8 @@ void tracked_page_add_alerts(const struct edge *e, struct followup_message *p)
     }
 }
 
-void standby_followups_track(struct edge *e, struct standby_incident *i, const struct receiver *r,
+void standby_followups_track(struct edge *e, struct standby_incident *i,
+                             const struct standby_recipient *r,
                              const struct outbox_message *message, struct now now, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
@@ -229,24 +232,26 @@ void standby_followups_restore(struct standby *s, const struct row_op *row, stru
     json_object_put(o);
 }
 
-static void yield_receiver(struct edge *e, struct standby_incident *i, const struct receiver *r,
-                           struct out *out)
+static void yield_recipient(struct edge *e, struct standby_incident *i,
+                            const struct standby_recipient *r, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
 
     for (size_t n = i->facts.paged.n; n-- > 0;) {
         const struct sent_page *p = i->facts.paged.v[n];
 
-        if (str_eq_c(r->name, p->target) && (p->key[0] == '\0' || p->last_sent == NOTICE_RESOLVED))
+        if (str_eq_c(r->target, p->target) &&
+            (p->key[0] == '\0' || p->last_sent == NOTICE_RESOLVED))
             tracked_page_drop(t, p->message, out);
     }
-    for (size_t n = 0; n < r->n && t->outbox.n < PAGES_MAX / 2; n++) {
+    for (size_t n = 0; n < r->receiver->n && t->outbox.n < PAGES_MAX / 2; n++) {
+        const struct receiver_integration *to = &r->receiver->v[n];
         struct tracked_page_row row;
         struct followup_message *p;
 
-        if (r->v[n].integration->keeps_pages)
+        if (to->integration->keeps_pages || !standby_recipient_suits(r, to))
             continue;
-        row = new_row(e, i, r, &r->v[n], i->r.step_wall_ms);
+        row = new_row(e, i, r, to, i->r.step_wall_ms);
         row.is_from_peer = true;
         p = add_page(t, i, &row, i->step_mono_ms, out);
         tracked_page_add_alerts(e, p);
@@ -257,13 +262,14 @@ static void yield_receiver(struct edge *e, struct standby_incident *i, const str
 void standby_followups_yield(struct edge *e, struct standby_incident *i, struct out *out)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
-    const struct standby_step *step;
+    struct standby_recipients all;
 
     if (c->steps_n == 0 || i->r.steps == 0 || standby_is_own_step(e, i))
         return;
-    step = &c->steps[(i->r.steps - 1) % c->steps_n];
-    for (size_t n = 0; n < step->notify_n; n++)
-        yield_receiver(e, i, step->notify[n], out);
+    all =
+        standby_recipients_of(e, (i->r.steps - 1) % c->steps_n, i->r.step_wall_ms, out_arena(out));
+    VEC_EACH (&all, const struct standby_recipient, r)
+        yield_recipient(e, i, r, out);
 }
 
 void standby_followups_metrics(const struct standby_followups *t, struct metrics *m)

@@ -19,6 +19,7 @@ struct metrics;
 struct sent_page;
 struct standby;
 struct standby_incident;
+struct standby_recipient;
 
 struct standby_followups {
     struct outbox outbox; /* It has one message for each tracked page, oldest first. */
@@ -33,11 +34,13 @@ void standby_followups_restore(struct standby *s, const struct row_op *row, stru
 /* Makes a new page continue an earlier page of the incident, if the service is still escalating
  * that page. In that case, fills in `key`, `address` and `repeats_open` in *ret (see
  * global/core/paging/open_service_pages.h). */
-void standby_followups_continue_page(const struct standby_incident *i, const struct receiver *r,
+void standby_followups_continue_page(const struct standby_incident *i,
+                                     const struct standby_recipient *r,
                                      const struct receiver_integration *to, struct now now,
                                      struct notice_page *ret, struct arena *a);
 /* Starts tracking a page that an integration has accepted or may have received. */
-void standby_followups_track(struct edge *e, struct standby_incident *i, const struct receiver *r,
+void standby_followups_track(struct edge *e, struct standby_incident *i,
+                             const struct standby_recipient *r,
                              const struct outbox_message *message, struct now now, struct out *out);
 /* Stops tracking this edge's pages to the receivers of the incident's last step, if another edge
  * has paged them for that step and so sends their follow-ups. Pages that opened an alert in a

@@ -1,6 +1,7 @@
 /* Builds the content of a follow-up to a standby page. */
 #include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/snooze.h"
+#include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
@@ -90,6 +91,11 @@ static int64_t ended_wall_ms(const struct followup_message *p, struct now now)
     return now.wall_ms - (now.mono_ms - p->resolved_mono_ms);
 }
 
+static struct str receiver_name(const struct followup_message *p)
+{
+    return str_from(p->r.receiver + (p->person != NULL ? p->person->name.n + strlen("/") : 0));
+}
+
 static struct notice_page *notice_page(const struct followup_message *p, struct now now,
                                        struct arena *a)
 {
@@ -121,7 +127,7 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         .affected_sites_n = 1,
         .suppressed_alerts = p->incident->suppressed.n,
         .expired_alerts = count_expired(p),
-        .target = arena_str(a, str_from(p->r.receiver)),
+        .target = arena_str(a, receiver_name(p)),
         .reason = str_from(reopened ? REASON_FIRING_AGAIN : notice_event_name(p->event)),
         .dedup_key = {hex, FOLLOWUP_KEY_N},
         .key = arena_str(a, str_from(p->r.key)),
@@ -141,6 +147,7 @@ const struct notice *tracked_page_notice(const struct edge *e, const struct foll
     struct notice_page *page = notice_page(p, now, a);
     struct notice *n = standby_notice(e, p->r.incident, page, v, notice_alerts(e, p, a, v), a);
 
+    n->user = user_copy(a, p->person);
     page->team = labels_get(n->common_labels, STR("team"));
     page->detail = standby_detail(n->common_labels);
     return n;
@@ -150,7 +157,8 @@ const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_me
                                           size_t n, struct arena *a, struct now now)
 {
     struct digest_entry *entries = ARENA_ARRAY(a, struct digest_entry, n);
-    struct notice recipient = {.external_url = edge_options(e)->external_url};
+    struct notice recipient = {.user = user_copy(a, page_of(v[0])->person),
+                               .external_url = edge_options(e)->external_url};
     struct notice_page *page;
 
     for (size_t k = 0; k < n; k++) {

@@ -24,7 +24,7 @@ struct tracked_page_row {
     char incident[STANDBY_ID_N + 1];
     char shown_id[STANDBY_ID_N + 1]; /* The incident ID that the page showed. */
     char title[201];
-    char receiver[129];   /* Name of the receiver. */
+    char receiver[129];   /* The recipient's target (roster/recipients.h). */
     char integration[41]; /* The receiver's integration, for example "webhook[0]". */
     /* Key of the alert that the page opened in a service such as PagerDuty, or "" if there is
      * none. */
@@ -64,6 +64,9 @@ struct followup_message {
     /* The follow-up that is scheduled or being sent, or NOTICE_PAGE if there is none. */
     enum notice_event event;
     int64_t due_mono_ms;
+    /* A copy of the user from the roster, which may be replaced while the follow-up waits. */
+    const struct user *person;
+    struct arena *arena; /* Holds `person`, or is NULL. */
     struct outbox_message outgoing;
 };
 

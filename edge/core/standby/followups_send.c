@@ -1,5 +1,6 @@
 /* Keeps the outbox in line with the follow-ups that `decide` returns, and retries each one until it
  * is accepted, is rejected permanently, or expires. */
+#include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
@@ -47,35 +48,34 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
     complete_followup(edge_standby(e), p, now, out);
 }
 
-/* Returns the integration that received the page, or NULL if it is no longer configured. */
+/* Returns the integration that received the page, or NULL if it can no longer reach the recipient.
+ */
 static const struct receiver_integration *integration_of(const struct edge *e,
-                                                         const struct followup_message *p)
+                                                         const struct followup_message *p,
+                                                         struct standby_recipient *ret)
 {
     char entry[sizeof(p->r.receiver) + sizeof(p->r.integration)];
-    const struct standby_config *c = &edge_config(e)->federation->standby;
+    const struct receiver_integration *to;
 
+    if (!standby_recipient_find(e, str_from(p->r.receiver), ret))
+        return NULL;
     (void)snprintf(entry, sizeof(entry), "%s/%s", p->r.receiver, p->r.integration);
-    for (size_t n = 0; n < c->steps_n; n++) {
-        for (size_t k = 0; k < c->steps[n].notify_n; k++) {
-            if (str_eq_c(c->steps[n].notify[k]->name, p->r.receiver))
-                return entry_integration(str_from(entry), c->steps[n].notify[k]);
-        }
-    }
-    return NULL;
+    to = entry_integration(str_from(entry), ret->receiver);
+    return to != NULL && standby_recipient_suits(ret, to) ? to : NULL;
 }
 
 static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
     struct followup_message *p = page_of(m);
-    const struct receiver_integration *to = integration_of(e, p);
+    struct standby_recipient recipient = {.person = NULL};
+    const struct receiver_integration *to = integration_of(e, p, &recipient);
     bool left_to_peer = p->r.is_from_peer && edge_cluster_edge_count(e) > 1 &&
                         edge_peers_missing(e) == 0 &&
                         alert_sharing_peer_replaced_mono(e) < p->at_mono_ms;
 
-    m->digest = to == NULL || p->r.self_repeating
-                    ? DIGEST_GROUP_NONE
-                    : standby_digest_group(edge_config(e), str_from(p->r.receiver), to);
+    m->digest = to == NULL || p->r.self_repeating ? DIGEST_GROUP_NONE
+                                                  : standby_digest_group(&recipient, to);
     /* Wait until the peer must have sent its notification, or its failure would have been noticed.
      */
     if (left_to_peer && p->event == NOTICE_RESOLVED &&
@@ -89,6 +89,9 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
         complete_followup(edge_standby(e), p, now, out);
         return TIME_NEVER;
     }
+    arena_free(p->arena);
+    p->arena = recipient.person != NULL ? arena_new(256) : NULL;
+    p->person = user_copy(p->arena, recipient.person);
     outbox_bind(&t->outbox, m, edge_config(e), str_from(p->r.receiver), to, out_arena(out));
     return now.mono_ms;
 }
@@ -143,7 +146,8 @@ const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
 
 bool standby_page_wants_resolved(const struct edge *e, const struct sent_page *p)
 {
-    const struct receiver_integration *to = integration_of(e, p->message);
+    struct standby_recipient recipient;
+    const struct receiver_integration *to = integration_of(e, p->message, &recipient);
 
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
@@ -157,7 +161,7 @@ static void schedule(struct standby *s, const struct decide_input *in, struct fo
     struct followup next = decide_followup(in, p->fact);
 
     /* The facts show a page as sent once one of its receiver's integrations has accepted it. */
-    if (next.event == NOTICE_REOPENED && standby_receiver_has_page(p->incident, p->r.receiver))
+    if (next.event == NOTICE_REOPENED && standby_target_has_page(p->incident, p->r.receiver))
         next.event = NOTICE_PAGE;
     if (outbox_is_in_flight(&p->outgoing) ||
         (next.event == p->event &&

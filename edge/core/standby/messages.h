@@ -15,7 +15,6 @@ struct edge;
 struct edge_config;
 struct json_object;
 struct out;
-struct standby_config;
 struct standby_incident;
 struct standby_sent_page;
 
@@ -61,13 +60,9 @@ void standby_page_log_add(struct standby_incident *i, const struct standby_sent_
 void standby_page_log_write(struct json_writer *w, const struct standby_incident *i);
 void standby_page_log_restore(struct standby_incident *i, struct json_object *record);
 
-/* Returns the user that standby.steps names as the only reader of the receiver, or "" if it names
- * no user. */
-struct str standby_receiver_user(const struct standby_config *c, struct str receiver);
 /* Returns the URL of an incident or a digest, whose `view` is "incidents" or "digests", for a page
- * to the receiver `to`. The URL includes a key if the receiver belongs to a single user and the
+ * to `user`, which is "" for a shared receiver. The URL includes a key if there is a user and the
  * edge has a site key. The key names the message by `sent_wall_ms`. */
-struct str standby_link_url(const struct edge *e, const struct edge_config *c, struct str to,
+struct str standby_link_url(const struct edge *e, const struct edge_config *c, struct str user,
                             const char *view, struct str id, int64_t sent_wall_ms, struct now now,
                             struct arena *a);
-bool standby_names_user(const struct standby_config *c, struct str user);

@@ -5,6 +5,7 @@
 #include "common/core/escalation/reopen.h"
 #include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
@@ -22,12 +23,13 @@
 
 struct standby_page {
     struct standby_incident *incident;
-    const struct receiver *receiver; /* Borrowed from outgoing.config. */
-    uint64_t step;                   /* The value of standby_record.steps for the page's step. */
-    unsigned extra;                  /* The number of an extra page to the first step, or 0. */
-    bool was_held;                   /* The page has had to wait for a digest or a rate limit. */
-    struct now sent_at;              /* When the page was last sent. */
-    bool has_fired_again;            /* The page follows a resolved notification. */
+    struct standby_recipient to; /* Borrows from outgoing.config and `arena`. */
+    struct arena *arena;         /* NULL for a fixed recipient. */
+    uint64_t step;               /* The value of standby_record.steps for the page's step. */
+    unsigned extra;              /* The number of an extra page to the first step, or 0. */
+    bool was_held;               /* The page has had to wait for a digest or a rate limit. */
+    struct now sent_at;          /* When the page was last sent. */
+    bool has_fired_again;        /* The page follows a resolved notification. */
     struct outbox_message outgoing;
     TAILQ_ENTRY(standby_page) link;
 };
@@ -39,10 +41,10 @@ static struct standby_page *page_of(struct outbox_message *m)
 
 /* Returns the fact that records the page's outcome, or NULL if its step is not the current step. */
 static struct mark *mark_of(const struct standby_incident *i, uint64_t step,
-                            const struct receiver *r)
+                            const struct standby_recipient *r)
 {
     VEC_EACH (&i->facts.marks, struct mark, m) {
-        if (step == i->r.steps && str_eq_c(r->name, m->target))
+        if (step == i->r.steps && str_eq_c(r->target, m->target))
             return m;
     }
     return NULL;
@@ -50,7 +52,7 @@ static struct mark *mark_of(const struct standby_incident *i, uint64_t step,
 
 static void record_try(struct standby_page *p, struct now now)
 {
-    struct mark *m = mark_of(p->incident, p->step, p->receiver);
+    struct mark *m = mark_of(p->incident, p->step, &p->to);
     int64_t after_ms = now.mono_ms - p->incident->began_mono_ms;
 
     p->sent_at = now;
@@ -62,12 +64,12 @@ static void record_try(struct standby_page *p, struct now now)
 /* A receiver's page has failed once all its integrations have rejected it. */
 static void record_outcome(const struct standby_page *p, enum page_failure failure)
 {
-    struct mark *m = mark_of(p->incident, p->step, p->receiver);
+    struct mark *m = mark_of(p->incident, p->step, &p->to);
     const struct standby_page *other;
 
     TAILQ_FOREACH (other, &p->incident->pages, link) {
         if (failure != FAILURE_NONE && other != p && other->step == p->step &&
-            other->receiver == p->receiver)
+            str_eq(other->to.target, p->to.target))
             return;
     }
     if (m != NULL && p->extra == 0)
@@ -78,6 +80,7 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
 {
     outbox_remove(&s->pages, &p->outgoing, out);
     TAILQ_REMOVE(&p->incident->pages, p, link);
+    arena_free(p->arena);
     free(p);
 }
 
@@ -86,7 +89,7 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
 static void cancel_page(struct edge *e, struct standby_page *p, struct out *out)
 {
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        standby_followups_track(e, p->incident, p->receiver, &p->outgoing, p->sent_at, out);
+        standby_followups_track(e, p->incident, &p->to, &p->outgoing, p->sent_at, out);
     free_page(edge_standby(e), p, out);
 }
 
@@ -130,51 +133,50 @@ bool standby_step_has_pages(const struct standby_incident *i)
     return false;
 }
 
-bool standby_receiver_has_page(const struct standby_incident *i, const char *receiver)
+bool standby_target_has_page(const struct standby_incident *i, const char *target)
 {
     const struct standby_page *p;
 
     TAILQ_FOREACH (p, &i->pages, link) {
-        if (str_eq_c(p->receiver->name, receiver))
+        if (str_eq_c(p->to.target, target))
             return true;
     }
     return false;
 }
 
-enum digest_group standby_digest_group(const struct edge_config *c, struct str receiver,
+enum digest_group standby_digest_group(const struct standby_recipient *r,
                                        const struct receiver_integration *to)
 {
-    bool to_user = standby_receiver_user(&c->federation->standby, receiver).n > 0;
-
-    return integration_sends_digests(to, to_user) ? DIGEST_GROUP_HIGH : DIGEST_GROUP_NONE;
+    return integration_sends_digests(to, r->user.n > 0) ? DIGEST_GROUP_HIGH : DIGEST_GROUP_NONE;
 }
 
 /* Drops the unsent pages of earlier steps that a new page to the same receiver replaces. */
-static void drop_replaced(struct edge *e, struct standby_incident *i, const struct receiver *r,
-                          struct out *out)
+static void drop_replaced(struct edge *e, struct standby_incident *i,
+                          const struct standby_recipient *r, struct out *out)
 {
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (p->step != i->r.steps && str_eq(p->receiver->name, r->name) &&
+        if (p->step != i->r.steps && str_eq(p->to.target, r->target) &&
             !outbox_is_in_flight(&p->outgoing))
             cancel_page(e, p, out);
     }
 }
 
 static struct standby_page *make_page(struct edge *e, struct standby *s, struct standby_incident *i,
-                                      const struct receiver *r, size_t integration, struct now now,
+                                      const struct standby_recipient *r,
+                                      const struct receiver_integration *to, struct now now,
                                       struct out *out)
 {
     struct standby_page *p = xcalloc(1, sizeof(*p));
 
     p->incident = i;
-    p->receiver = r;
+    p->arena = r->person != NULL ? arena_new(512) : NULL;
+    p->to = standby_recipient_copy(r, p->arena);
     p->step = i->r.steps;
     outbox_add(&s->pages, &p->outgoing, str_from(i->r.id));
-    outbox_bind(&s->pages, &p->outgoing, edge_config(e), r->name, &r->v[integration],
-                out_arena(out));
-    p->outgoing.digest = standby_digest_group(edge_config(e), r->name, &r->v[integration]);
+    outbox_bind(&s->pages, &p->outgoing, edge_config(e), r->target, to, out_arena(out));
+    p->outgoing.digest = standby_digest_group(r, to);
     p->outgoing.attempt.repeats = i->r.steps > 1;
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(&s->pages, &p->outgoing,
@@ -185,21 +187,23 @@ static struct standby_page *make_page(struct edge *e, struct standby *s, struct 
 void standby_page_all(struct edge *e, struct standby_incident *i, const char *duplicate_cause,
                       struct now now, struct out *out)
 {
-    const struct standby_config *c = &edge_config(e)->federation->standby;
-    const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
+    size_t step = (i->r.steps - 1) % edge_config(e)->federation->standby.steps_n;
+    struct standby_recipients all = standby_recipients_from(e, step, now.wall_ms, out_arena(out));
 
-    for (size_t k = 0; k < step->notify_n; k++) {
-        const struct receiver *r = step->notify[k];
+    VEC_EACH (&all, const struct standby_recipient, r) {
         struct mark *m = mark_of(i, i->r.steps, r);
 
         drop_replaced(e, i, r, out);
-        for (size_t n = 0; n < r->n; n++) {
-            struct standby_page *p = make_page(e, edge_standby(e), i, r, n, now, out);
+        VEC_EACH (r->receiver, const struct receiver_integration, to) {
+            struct standby_page *p;
 
+            if (!standby_recipient_suits(r, to))
+                continue;
+            p = make_page(e, edge_standby(e), i, r, to, now, out);
             p->outgoing.duplicate_cause = duplicate_cause;
             p->has_fired_again = m != NULL && m->reason.kind == REASON_FIRED_AGAIN;
         }
-        if (m != NULL && r->n == 0)
+        if (m != NULL && r->receiver->n == 0)
             facts_page_finished(m, FAILURE_REJECTED);
     }
 }
@@ -207,12 +211,15 @@ void standby_page_all(struct edge *e, struct standby_incident *i, const char *du
 void standby_page_first_step(struct edge *e, struct standby_incident *i,
                              const char *duplicate_cause, struct now now, struct out *out)
 {
-    const struct standby_step *step = &edge_config(e)->federation->standby.steps[0];
+    struct standby_recipients all = standby_recipients_from(e, 0, now.wall_ms, out_arena(out));
 
-    for (size_t k = 0; k < step->notify_n; k++) {
-        for (size_t n = 0; n < step->notify[k]->n; n++) {
-            struct standby_page *p = make_page(e, edge_standby(e), i, step->notify[k], n, now, out);
+    VEC_EACH (&all, const struct standby_recipient, r) {
+        VEC_EACH (r->receiver, const struct receiver_integration, to) {
+            struct standby_page *p;
 
+            if (!standby_recipient_suits(r, to))
+                continue;
+            p = make_page(e, edge_standby(e), i, r, to, now, out);
             p->extra = i->facts.new_alerts.rounds;
             p->outgoing.duplicate_cause = duplicate_cause;
         }
@@ -330,7 +337,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
                                 .suppressed_alerts = p->incident->suppressed.n,
                                 .round = (unsigned)((p->step - 1) / steps_n),
                                 .step = (unsigned)((p->step - 1) % steps_n),
-                                .target = p->receiver->name,
+                                .target = p->to.receiver->name,
                                 .reason =
                                     str_from(p->has_fired_again ? REASON_FIRING_AGAIN : "standby"),
                                 .dedup_key = {key, 32},
@@ -369,15 +376,16 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     size_t left_out = 0;
     struct notice *n = standby_notice(e, i->r.id, page, v, notice_alerts(e, i, a, v, &left_out), a);
 
+    n->user = p->to.person;
     n->truncated_alerts = left_out;
     if (i->suppressed.n > 0)
         add_suppressed(e, i, n, a);
     set_team_and_severity(e, i, n->common_labels, page, a);
     page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
-    page->url = standby_link_url(e, p->outgoing.config, p->receiver->name, "incidents",
-                                 page->incident, sent_wall_ms, now, a);
+    page->url = standby_link_url(e, p->outgoing.config, p->to.user, "incidents", page->incident,
+                                 sent_wall_ms, now, a);
     if (!p->has_fired_again)
-        standby_followups_continue_page(i, p->receiver, p->outgoing.attempt.to, now, page, a);
+        standby_followups_continue_page(i, &p->to, p->outgoing.attempt.to, now, page, a);
     return n;
 }
 
@@ -403,10 +411,7 @@ static struct digest_entry digest_entry_of(const struct edge *e, const struct st
 static struct standby_message_ref message_ref(const struct standby_page *p, struct str digest,
                                               int64_t sent_wall_ms)
 {
-    const struct edge_config *config = p->outgoing.config;
-    struct str user = standby_receiver_user(&config->federation->standby, p->receiver->name);
-
-    return (struct standby_message_ref){user.n > 0 ? user : p->receiver->name, digest,
+    return (struct standby_message_ref){p->to.user.n > 0 ? p->to.user : p->to.target, digest,
                                         sent_wall_ms};
 }
 
@@ -426,13 +431,14 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
                                          struct arena *a, struct now now, struct out *out)
 {
     struct digest_entry *entries = ARENA_ARRAY(out_arena(out), struct digest_entry, n);
-    struct str receiver = arena_str(a, page_of(v[0])->receiver->name);
+    const struct standby_recipient *to = &page_of(v[0])->to;
+    struct str receiver = arena_str(a, to->receiver->name);
     const struct notice recipient = {.receiver = receiver,
+                                     .user = user_copy(a, to->person),
                                      .external_url = edge_options(e)->external_url};
     char none[] = "";
     struct standby_incident *first = standby_find(edge_standby(e), outbox_series_opener(v[0]));
-    struct standby_page opener = {
-        .incident = first, .receiver = page_of(v[0])->receiver, .step = 1, .outgoing = *v[0]};
+    struct standby_page opener = {.incident = first, .to = *to, .step = 1, .outgoing = *v[0]};
     bool is_unanswered = first != NULL && first->seen.pageable > 0 &&
                          !answers_stop_run(&first->facts.shared) &&
                          first->reopened_mono_ms <= first->step_mono_ms;
@@ -446,14 +452,14 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
     page->target = receiver;
     page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url =
-        standby_link_url(e, v[0]->config, receiver, "digests", page->incident, now.wall_ms, now, a);
+        standby_link_url(e, v[0]->config, to->user, "digests", page->incident, now.wall_ms, now, a);
     for (size_t k = 0; k < n + (page->digest->opener != NULL); k++) {
         struct standby_page *p = k < n ? page_of(v[k]) : &opener;
         const struct digest_record record = {.id = page->digest->id,
                                              .count = page->digest->count +
                                                       (page->digest->opener != NULL),
                                              .at_wall_ms = now.wall_ms,
-                                             .target = unconst(receiver.p),
+                                             .target = unconst(to->target.p),
                                              .reason = none,
                                              .key = none};
         /* For the page that began the series, the digest names no new firings. */
@@ -523,14 +529,13 @@ static void update_step(struct edge *e, struct standby_incident *i, struct now n
  * that alert's key, so that the global tier can match the service's webhooks to the page. */
 static void log_page(struct standby *s, const struct standby_page *p, bool accepted, struct now now)
 {
-    const struct edge_config *config = p->outgoing.config;
     const struct attempt *sent = &p->outgoing.attempt;
-    struct str user = standby_receiver_user(&config->federation->standby, p->receiver->name);
+    struct str user = p->to.user;
     struct standby_sent_page x = {
         .at_wall_ms = now.wall_ms, .step = p->step, .rejected = !accepted};
 
     (void)snprintf(x.id, sizeof(x.id), "%016lx", rand_u64(&s->rand));
-    str_copy(x.receiver, sizeof(x.receiver), p->receiver->name);
+    str_copy(x.receiver, sizeof(x.receiver), accepted ? p->to.receiver->name : p->to.target);
     str_copy(x.shown_id, sizeof(x.shown_id), str_from(standby_display_id(p->incident)));
     if (accepted && user.n < sizeof(x.user)) /* No user in global.yml has a longer name. */
         str_copy(x.user, sizeof(x.user), user);
@@ -549,9 +554,9 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
     log_page(s, p, result == ATTEMPT_ACCEPTED, now);
     if (result == ATTEMPT_ACCEPTED) {
         OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
-                KV("target", p->receiver->name), KV("step", p->step),
+                KV("target", p->to.target), KV("step", p->step),
                 KV("possible_duplicate", m->duplicate_cause));
-        standby_followups_track(e, i, p->receiver, m, now, out);
+        standby_followups_track(e, i, &p->to, m, now, out);
     } else {
         attempt_log_lost(&s->pages.attempts, &m->attempt, "giving up on a page", now, out);
     }

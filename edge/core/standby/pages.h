@@ -1,4 +1,4 @@
-/* Sends the pages of a standby step, one to each integration of each receiver in the step. A page
+/* Sends the pages of a standby step, one to each integration of each recipient in the step. A page
  * waits up to OUTBOX_COMMIT_WAIT_MS for the step to be stored. It is then retried until it is
  * accepted or permanently rejected, the next step is taken, a peer's record brings news of the
  * incident, no alert needs a page anymore, or standby ends. A page that is only waiting for a
@@ -9,14 +9,14 @@
 
 struct alert;
 struct edge;
-struct edge_config;
 struct out;
 struct standby;
 struct standby_incident;
+struct standby_recipient;
 
 extern const struct outbox_kind standby_page_kind;
 
-/* Queues one page for each integration of each receiver in the incident's last step. */
+/* Queues one page for each integration of each recipient in the incident's last step. */
 void standby_page_all(struct edge *e, struct standby_incident *i, const char *duplicate_cause,
                       struct now now, struct out *out);
 /* Queues the pages of the first step again, without moving the run (messages.h). */
@@ -32,9 +32,9 @@ enum standby_pages {
 void standby_drop_pages(struct edge *e, struct standby_incident *i, enum standby_pages which,
                         struct out *out);
 bool standby_step_has_pages(const struct standby_incident *i);
-bool standby_receiver_has_page(const struct standby_incident *i, const char *receiver);
+bool standby_target_has_page(const struct standby_incident *i, const char *target);
 /* Returns with which other messages the messages to this integration are combined. */
-enum digest_group standby_digest_group(const struct edge_config *c, struct str receiver,
+enum digest_group standby_digest_group(const struct standby_recipient *r,
                                        const struct receiver_integration *to);
 /* These functions build the parts that pages and follow-ups share. `id` is a standby ID. */
 struct notice_alert standby_notice_alert(const struct edge *e, const struct alert *from,

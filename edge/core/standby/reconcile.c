@@ -108,12 +108,27 @@ static void send_step(struct edge *e, struct standby_incident *i, const char *du
     standby_page_all(e, i, duplicate_cause, now, out);
 }
 
+/* Steps without recipients are never recorded, so no edge has to wait for its turn to skip them. */
+static struct next_step skip_empty_steps(const struct edge *e, struct next_step next,
+                                         struct now now, struct arena *a)
+{
+    int step;
+
+    if (!edge_config(e)->federation->standby.needs_roster)
+        return next;
+    step = (int)standby_recipients_from(e, (size_t)next.at.step, now.wall_ms, a).step;
+    next.at.round += step < next.at.step;
+    next.at.step = step;
+    return next;
+}
+
 static void take_step(struct edge *e, struct standby_incident *i, const struct next_step *next,
                       struct now now, struct out *out)
 {
     struct standby *s = edge_standby(e);
+    const struct next_step step = skip_empty_steps(e, *next, now, out_arena(out));
     struct standby_input of;
-    struct new_facts facts CLEARED_FACTS = decide_step(standby_input(&of, e, i, now), next);
+    struct new_facts facts CLEARED_FACTS = decide_step(standby_input(&of, e, i, now), &step);
     const char *duplicate_cause = duplicate_cause_of(e, s, i);
 
     record(i, &facts, now);

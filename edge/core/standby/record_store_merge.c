@@ -32,13 +32,18 @@ void standby_import_step(const struct edge *e, struct standby_incident *i, struc
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
     struct position at = {.lap = i->facts.at.lap + standby_step_follows_answer(i)};
+    struct arena *scratch CLEARED_ARENA = arena_new(512);
+    struct standby_recipients all;
 
     if (i->r.steps == 0 || c->steps_n == 0)
         return;
     at.step = (int)((i->r.steps - 1) % c->steps_n);
     (void)facts_add(&i->facts, &(struct new_fact){.kind = FACT_STEP, .step.at = at}, now);
-    for (size_t n = 0; n < c->steps[at.step].notify_n; n++) {
-        const struct page_fact page = {.target = c->steps[at.step].notify[n]->name,
+    /* An edge that takes the step over pages the people who are on call by then. */
+    all = standby_recipients_from(e, (size_t)at.step, i->r.paged ? i->r.step_wall_ms : now.wall_ms,
+                                  scratch);
+    VEC_EACH (&all, const struct standby_recipient, to) {
+        const struct page_fact page = {.target = to->target,
                                        .reason = reason_of(REASON_STEP),
                                        .done = i->r.paged,
                                        .is_announcement = true};

@@ -10,6 +10,7 @@
 #include "common/core/notify/digest_records.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
+#include "edge/core/roster/recipients.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/earlier_snoozes.h"

@@ -30,11 +30,11 @@ static void apply_note(struct edge *e, struct standby *s, struct standby_inciden
 static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
                       const struct standby_action *a, struct now now, struct out *out)
 {
-    struct standby_ack ack = {
-        .by_user = standby_names_user(&edge_config(e)->federation->standby, a->user),
-        .at_wall_ms = now.wall_ms,
-        .timeout_ms = a->snooze_ms > 0 ? a->snooze_ms : standby_ack_timeout_ms(e, i->r.id),
-        .snoozed = a->snooze_ms > 0};
+    struct standby_ack ack = {.by_user = standby_knows_user(e, a->user),
+                              .at_wall_ms = now.wall_ms,
+                              .timeout_ms = a->snooze_ms > 0 ? a->snooze_ms
+                                                             : standby_ack_timeout_ms(e, i->r.id),
+                              .snoozed = a->snooze_ms > 0};
 
     (void)snprintf(ack.id, sizeof(ack.id), "%016lx%016lx", rand_u64(&s->rand), rand_u64(&s->rand));
     str_copy(ack.by, sizeof(ack.by), a->user);

@@ -460,9 +460,8 @@ static void write_timeline(struct json_writer *w, const struct standby_config *c
 /* Writes one round of the standby steps, starting with the next step, in the same form as a global
  * node does. The steps have no times if none is due. */
 static void write_escalation(const struct edge *e, const struct standby_incident *i, struct now now,
-                             struct json_writer *w)
+                             struct json_writer *w, struct arena *a)
 {
-    const struct standby_step *steps = edge_config(e)->federation->standby.steps;
     size_t steps_n = edge_config(e)->federation->standby.steps_n;
     bool after_ack = i->seen.pageable == 0 && has_ack(i) && has_covered(i);
     const struct decision d = standby_decision(e, i, now);
@@ -479,22 +478,24 @@ static void write_escalation(const struct edge *e, const struct standby_incident
     json_key_object(w, "escalation");
     json_key_array(w, "steps");
     for (size_t n = 0; n < steps_n; n++) {
-        const struct standby_step *step = &steps[(first + n) % steps_n];
+        struct standby_recipients all = standby_recipients_of(e, (first + n) % steps_n, wall_ms, a);
 
+        if (all.n == 0)
+            continue;
         json_open_object(w);
-        json_put_i64(w, "step", step - steps + 1);
+        json_put_u64(w, "step", all.step + 1);
         if (is_timed)
             json_put_time(w, "at", wall_ms);
         json_key_array(w, "pages");
-        for (size_t k = 0; k < step->notify_n; k++) {
+        VEC_EACH (&all, const struct standby_recipient, to) {
             json_open_object(w);
-            json_put_nonempty(w, "user", step->users[k]);
-            JSON_PUT(w, KV("receiver", step->notify[k]->name), KV("after_ms", 0));
+            json_put_nonempty(w, "user", to->user);
+            JSON_PUT(w, KV("receiver", to->receiver->name), KV("after_ms", 0));
             json_close_object(w);
         }
         json_close_array(w);
         json_close_object(w);
-        wall_ms += edge_config(e)->federation->standby.delays_ms[step - steps];
+        wall_ms += edge_config(e)->federation->standby.delays_ms[all.step];
     }
     json_close_array(w);
     json_key(w, "end");
@@ -522,7 +523,7 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
     write_members(e, i, now, w);
     write_timeline(w, &edge_config(e)->federation->standby, i, now, out_arena(out));
     if (s->on)
-        write_escalation(e, i, now, w);
+        write_escalation(e, i, now, w, out_arena(out));
     JSON_PUT(w, KV("you", r->who.user), kv_bool("by_link", s->by_link), kv_bool("standby", s->on));
     if (s->by_link)
         write_viewed(e, i, out_arena(out), w);

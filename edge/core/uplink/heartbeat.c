@@ -66,6 +66,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     if (u->config->standby.steps_n > 0)
         json_put_str(&w, "standby_url",
                      u->config->web_url.n > 0 ? u->config->web_url : u->external_url);
+    if (u->config->standby.needs_roster)
+        JSON_PUT(&w, KV_HEX("roster", u->roster.hash(u->roster.arg)));
     write_globals(u, i, now, &w);
     config_hashes_put(&w, &hashes);
     orphaned_alerts_write(&n->orphaned, now, &w);

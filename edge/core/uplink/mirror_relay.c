@@ -130,6 +130,8 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     if (JSON_GET(o, NULL, INTO("released", &released)) == 0 && released)
         edge_duty_released(&u->duty, uplink_index(u, n), now.mono_ms);
     u->standby.on_directives(o, out, u->standby.arg);
+    if (u->config->standby.needs_roster && json_view_find(o, STR("roster")) != NULL)
+        u->roster.on_roster(o, out, u->roster.arg);
     channel_ok(c, now);
     moved = epoch != n->poll_epoch || upto != n->poll_since;
     if (JSON_GET(o, NULL, INTO_HEX("probe", &probe)) == 0 && probe != 0 && probe != n->probe) {

@@ -206,6 +206,11 @@ void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, v
     u->is_resolved_arg = arg;
 }
 
+void uplink_set_roster_hooks(struct uplink *u, struct uplink_roster_hooks hooks)
+{
+    u->roster = hooks;
+}
+
 void uplink_set_orphan_check(struct uplink *u, orphan_check_fn check, void *arg)
 {
     u->check_orphan = check;

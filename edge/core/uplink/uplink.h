@@ -44,9 +44,18 @@ struct uplink_standby_hooks {
     void *arg;
 };
 
+/* Callbacks into the stored roster. They are called only if the standby steps need a roster. */
+struct uplink_roster_hooks {
+    uint64_t (*hash)(void *arg); /* Returns 0 if the edge has no roster. */
+    /* Called with a response to a poll for directives that contains a roster. */
+    void (*on_roster)(const struct json_view *response, struct out *out, void *arg);
+    void *arg;
+};
+
 /* `external_url` is the address of this edge, and is borrowed until uplink_free. */
 struct uplink *uplink_new(struct uplink_standby_hooks standby, struct str external_url);
 void uplink_free(struct uplink *u);
+void uplink_set_roster_hooks(struct uplink *u, struct uplink_roster_hooks hooks);
 
 /* Applies a configuration. The first call must come before any row is restored. `federation` is
  * borrowed until the next call or uplink_free. If it is NULL, the uplink keeps its rows but sends

@@ -184,6 +184,7 @@ struct uplink {
     struct edge_mirrors *mirrors;
     struct edge_duty duty;
     struct uplink_standby_hooks standby;
+    struct uplink_roster_hooks roster;
     struct rand rand;
     struct uplink_node *nodes[UPLINK_GLOBALS_MAX];
     size_t nodes_n;

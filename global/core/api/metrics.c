@@ -23,6 +23,7 @@
 #include "global/core/oncall/overrides.h"
 #include "global/core/preview/simulate_api.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/rosters/rosters.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -76,6 +77,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     outboxes_metrics(g, m);
     global_silences_metrics(g, m);
     overrides_metrics(g, m);
+    rosters_metrics(g, m);
     shift_notices_metrics(g, m);
     absence_notices_metrics(g, m);
     actions_metrics(g, m);

@@ -110,6 +110,11 @@ static const struct config_field fields[] = {
     KEY_LIST(schedules, schedules, SECTIONS,
              "On-call schedules, which determine who is on call at any given time.",
              .max = SCHEDULES_MAX, .section = &schedule_section),
+    KEY_LIST(rosters, rosters, SECTIONS,
+             "Schedules, users and contacts that each site's edges store for paging on standby. A "
+             "site gets the combination of all entries that list it. A site without an entry keeps "
+             "its last roster, so use an entry with only `sites` to erase it.",
+             .max = ROSTER_ENTRIES_MAX, .section = &roster_section),
     KEY(shift_notices, SECTION,
         "Reminders before shifts, and handover summaries when shifts start. Both are off by "
         "default.",

@@ -26,6 +26,7 @@
 #include "global/core/config/settings/history_config.h"
 #include "global/core/config/settings/pagerduty_config.h"
 #include "global/core/config/settings/profiles_config.h"
+#include "global/core/config/settings/rosters_config.h"
 #include "global/core/config/settings/shift_notices_config.h"
 #include "global/core/config/support_hours.h"
 
@@ -187,6 +188,8 @@ struct global_config {
     const struct person *missing_users; /* The first placeholder of this part. See struct person. */
     const struct schedule *schedules;
     size_t schedules_n;
+    const struct roster_entry *rosters;
+    size_t rosters_n;
     const struct team *teams;
     size_t teams_n;
     /* Sorted indexes, which only a combination of parts has. */

@@ -4,6 +4,7 @@
 #include "common/core/route/route.h"
 #include "common/core/route/route_index.h"
 #include "global/core/config/permissions.h"
+#include "global/core/config/roster_scope.h"
 #include "global/core/delegation/tree_internal.h"
 
 #include <assert.h>
@@ -153,6 +154,7 @@ struct global_config *tree_combine(struct tree *t, struct error_list *root_warni
         index_owners(c);
     permissions_index(c, t->root->logins_n == 0 ? root_warnings : NULL);
     permissions_check_names(c, root_warnings);
+    rosters_check_names(c, root_warnings);
     /* This includes the members of the delegated teams, which no part lists. */
     c->ownership_hash = global_config_hash_owners(c);
     adopt_files(c, t);

@@ -8,6 +8,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/rosters/rosters.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -209,6 +210,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 node_modules(g)->federation_counts->grants++;
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
+            rosters_on_heartbeat(g, s, body);
             orphans_read_answers(g, s, body, out);
             members_review_site(g, s->site, out);
             standby_on_progress(g, s, out);

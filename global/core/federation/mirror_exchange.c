@@ -16,6 +16,7 @@
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/rosters/rosters.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
@@ -55,6 +56,11 @@ static bool has_new_mirrors(const struct global *g, const struct stream *s)
 {
     return !is_poll_held(g, s) && (has_committed_after(&s->site->mirrors, s->poll_since) ||
                                    has_committed_after(mirrors_for_all_sites(g), s->poll_since));
+}
+
+static bool has_directives(const struct global *g, const struct stream *s)
+{
+    return s->probe_request != 0 || s->roster.is_due || has_new_mirrors(g, s);
 }
 
 static const struct mirror_link *first_after(const struct mirror_links *v, uint64_t since)
@@ -99,8 +105,8 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     struct mirror_iter iter = {.site = NULL};
     struct mirror *m;
     uint64_t upto = held ? 0 : mirrors_sent_ver(g);
-    size_t bytes = 0;
     struct json_writer *w = response_begin(out);
+    size_t bytes = 0, roster_bytes = rosters_write(g, s, w);
 
     standby_write_key(g, s->site, w);
     json_put_u64(w, "epoch", mirrors_epoch(g));
@@ -138,7 +144,7 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     out_reply_json(out, s->poll_request, 200, json_finish(w));
     stream_poll_end(g, s);
 
-    mirrors_add_step_bytes(g, bytes);
+    mirrors_add_step_bytes(g, bytes + roster_bytes);
 }
 
 /* The streams whose long polls may be waiting for the mirrors that were just committed. */
@@ -295,8 +301,7 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     s->poll_since = same_epoch ? since : 0;
     if (same_epoch)
         record_confirmation(g, s, since, out);
-    if (!same_epoch || node_context(g)->handed_over || s->probe_request != 0 ||
-        has_new_mirrors(g, s))
+    if (!same_epoch || node_context(g)->handed_over || has_directives(g, s))
         answer_poll(g, s, out);
     else
         stream_poll_set_due(g, s,

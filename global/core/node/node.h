@@ -87,6 +87,9 @@ struct node_modules {
     struct throttle *throttle;
     struct recovery_buffer *recovery_buffer;
 
+    /* rosters/ */
+    struct rosters *rosters;
+
     /* paging/ */
     struct global_followups *followups;
     struct escalation_counts *escalation_counts;

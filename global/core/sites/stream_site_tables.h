@@ -83,6 +83,11 @@ struct site {
     bool acks_await_backlog; /* See standby_ack_awaits_backlog. */
     /* When the pages sent on standby are added to the timelines, or 0 if none are pending. */
     int64_t timeline_due_mono_ms;
+    struct {           /* Owned by rosters/rosters.c. */
+        uint64_t hash; /* Of the site's roster as of `revision`, or 0 if there is none to send. */
+        uint64_t revision, pass;
+        bool is_too_large;
+    } roster;
     UT_hash_handle hh;
     /* Directive version at which the long polls of the site's edges were last checked. */
     uint64_t woken_ver;
@@ -159,6 +164,10 @@ struct stream {
     struct stream_peer peers[STREAM_PEERS_MAX];
     size_t peers_n;
     struct config_hashes config; /* Not keyed, so they must never be stored, shown or sent on. */
+    struct {                     /* Owned by rosters/rosters.c. */
+        uint64_t hash; /* Of the roster that the edge has reported, or that was sent to it since. */
+        bool is_needed, is_due;
+    } roster;
 
     /* End of the term that this edge granted, or 0. See paging_duty_lease.h. */
     int64_t duty_until_mono_ms;

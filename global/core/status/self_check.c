@@ -18,6 +18,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/rosters/rosters.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/site_liveness.h"
@@ -217,6 +218,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     if (t->bytes < t->receivers_bytes + t->paths_bytes + FINDINGS_BYTES_MAX) {
         findings_read(&f, report);
         check_users(g, s, report, &f);
+        rosters_check(g, s, &f);
     } else {
         findings_add(&f, CHECK_EDGES, CHECK_UNKNOWN, "Fix the listed problems, and check again.",
                      "The edges report too many problems to show all of them.");

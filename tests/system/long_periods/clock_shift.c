@@ -1,16 +1,28 @@
-/* A library for LD_PRELOAD that sets a program's wall clock CLOCK_SHIFT_SECONDS ahead. */
+/* A library for LD_PRELOAD that sets a program's wall clock CLOCK_SHIFT_SECONDS ahead. To step the
+ * clock of a running program, change the binary `long` in the file CLOCK_SHIFT_FILE instead. */
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
-static long shift_s;
+static long fixed_s;
+static const volatile long *shift_s = &fixed_s;
 
 __attribute__((constructor)) static void read_shift(void)
 {
-    const char *text = getenv("CLOCK_SHIFT_SECONDS");
+    const char *text = getenv("CLOCK_SHIFT_SECONDS"), *path = getenv("CLOCK_SHIFT_FILE");
+    int fd;
 
-    shift_s = text != NULL ? strtol(text, NULL, 10) : 0;
+    fixed_s = text != NULL ? strtol(text, NULL, 10) : 0;
+    if (path == NULL)
+        return;
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        abort();
+    shift_s = mmap(NULL, sizeof(*shift_s), PROT_READ, MAP_SHARED, fd, 0);
+    close(fd);
 }
 
 int clock_gettime(clockid_t clock_id, struct timespec *tp)
@@ -18,6 +30,6 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
     int rc = (int)syscall(SYS_clock_gettime, clock_id, tp);
 
     if (rc == 0 && clock_id == CLOCK_REALTIME)
-        tp->tv_sec += shift_s;
+        tp->tv_sec += *shift_s;
     return rc;
 }

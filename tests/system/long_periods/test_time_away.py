@@ -39,14 +39,17 @@ class Installation(Cluster):
 
     def launch(self) -> None:
         self.federation_extra = as_yaml(duty={"lease": "10s", "heartbeat": "1s"}, senders=[
-            {"name": "tool", "key_hashes": [f"sha256:{hashlib.sha256(SENDER_KEY.encode()).hexdigest()}"]}])
+            {"name": "tool", "key_hashes": [f"sha256:{hashlib.sha256(SENDER_KEY.encode()).hexdigest()}"]}],
+            standby={"steps": [{"notify": [{"schedule": "site", "receiver": "local"}, {"receiver": "local"}]}]},
+            receivers=[{"name": "local", "request_configs": [{"url": "@RECEIVER@/standby", "json": {"user": "{{ .User.name }}"}}]}])
         self.make_pki()
         self.write_configs("globals: @GLOBALS@\n" + as_yaml(
             cluster={"secret_file": "cluster.key"}, receivers=[{"name": "hook", "webhook_configs": [{"url": "@RECEIVER@/hook"}]}],
             users=[{"name": name, "notify": [{"receiver": "hook"}]} for name in (USER, "ann")],
             editing={"users": True},
             access={"session_lifetime": "90d", "grants": [{"role": "admin", "team": "root", "users": [USER]}]},
-            schedules=[{"name": "ops", "time_zone": "UTC", "layers": [{"users": [USER]}]}],
+            schedules=[{"name": name, "time_zone": "UTC", "layers": [{"users": [USER]}]} for name in ("ops", "site")],
+            rosters=[{"sites": [SITE], "schedules": ["site"]}],
             teams=[{"name": "root", "escalation_policy": "default"}],
             escalation_policies=[{"name": "default", "steps": [{"notify": [{"receiver": "hook"}], "delay": "1h"}]}]),
             "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
@@ -134,12 +137,12 @@ def repeat(c: Installation, node: str, name: str) -> None:
     silence(c, node, name, endsAt=c.time(3), annotations={"repeat_every": "1w"})
 
 
-def override(c: Installation, node: str, name: str) -> None:
-    c.call(node, "/api/v1/overrides", {"overrides": [{"schedule": "ops", "user": "ann", "for": "80d", "comment": name}]})
+def override(c: Installation, node: str, name: str, schedule: str = "ops") -> None:
+    c.call(node, "/api/v1/overrides", {"overrides": [{"schedule": schedule, "user": "ann", "for": "80d", "comment": name}]})
 
 
-def overrides(c: Installation, node: str, name: str) -> list[Any]:
-    return [o for o in c.call(node, "/api/v1/schedules/ops")["overrides"] if o["comment"] == name and not o["cancelled"]]
+def overrides(c: Installation, node: str, name: str, schedule: str = "ops") -> list[Any]:
+    return [o for o in c.call(node, f"/api/v1/schedules/{schedule}")["overrides"] if o["comment"] == name and not o["cancelled"]]
 
 
 def book(c: Installation, node: str, name: str) -> None:
@@ -165,6 +168,18 @@ def reset(c: Installation, node: str, _name: str) -> None:
 
 def is_edited(c: Installation, node: str, name: str) -> bool:
     return bool(c.call(node, FULL_NAME)["value"] == name)
+
+
+def join_roster(c: Installation, _node: str, name: str) -> None:
+    override(c, "g2", name, "site")
+
+
+def leave_roster(c: Installation, _node: str, name: str) -> None:
+    cancel(partial(overrides, schedule="site"), c, "g1", name)
+
+
+def is_in_roster(c: Installation, node: str, _name: str) -> bool:
+    return "ann" in c.call(node, "/api/v1/standby")["roster"].get("users", [])
 
 
 def log_in(c: Installation, node: str, name: str) -> None:
@@ -233,6 +248,7 @@ RECORDS = [
     Record("ShortenedEdgeSilence", "PART_SILENCES", EDGES, silence, shorten, is_silenced),
     Record("ReplacedEdgeSilence", "PART_SILENCES", EDGES, silence, replace, is_silenced),
     Record("SenderAlert", "PART_SENDERS", EDGES, partial(send_event, "trigger"), partial(send_event, "resolve"), is_firing, True),
+    Record("RosterSubstitute", "PART_ROSTER", EDGES, join_roster, leave_roster, is_in_roster),
     Record("ExpiredSilence", "silence_mirror_kind", GLOBALS + EDGES, silence, expire, is_silenced),
     Record("ShortenedSilence", "silence_mirror_kind", GLOBALS + EDGES, silence, shorten, is_silenced),
     Record("ReplacedSilence", "silence_mirror_kind", GLOBALS + EDGES, silence, replace, is_silenced),

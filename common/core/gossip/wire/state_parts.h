@@ -14,6 +14,7 @@
 #define PART_DUTY "tocsin/duty"
 #define PART_HEARTBEATS "tocsin/heartbeats"
 #define PART_STANDBY "tocsin/standby"
+#define PART_ROSTER "tocsin/roster"
 #define PART_SENDERS "tocsin/senders"
 #define PART_PEER_MIRRORS "tocsin/peer-mirrors"
 #define PART_ALERTS "tocsin/alerts"
