@@ -75,7 +75,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_oracle COMMAND sim --oracle --seeds 120 --jobs 2 --coverage)
     add_test(NAME sim_oracle_realistic COMMAND sim --oracle --realistic --promise --seeds 120 --jobs 2)
     add_test(NAME sim_small_worlds COMMAND sim --oracle --no-faults --small --seeds 200 --jobs 2)
-    set_tests_properties(sim_oracle sim_oracle_realistic sim_small_worlds PROPERTIES
+    add_test(NAME sim_rosters COMMAND sim --oracle --rosters --promise --seeds 10 --jobs 2)
+    set_tests_properties(sim_oracle sim_rosters sim_oracle_realistic sim_small_worlds PROPERTIES
         LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
     if("$ENV{TOCSIN_LONG}" STREQUAL "1")
         # At most 2% of the runs may fail. An unnamed firing or a lost acknowledgement always fails the test.

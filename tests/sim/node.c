@@ -176,6 +176,8 @@ void node_step(struct sim *s, struct sim_node *n, struct engine_input *in)
     o = engine_step(n->engine, in, s->arena);
     sim_mix(s, o.rows_n << 40 | o.sends_n << 20 | o.replies_n);
     sim_mix(s, (uint64_t)o.wake_mono_ms);
+    if (s->o.setup != NULL && s->o.setup->observe != NULL)
+        s->o.setup->observe(s, n, in, &o);
     execute_output(s, n, &o);
     arena_reset(s->arena);
 }

@@ -162,6 +162,9 @@ struct sim_setup {
     int64_t (*wall_offset_ms)(const struct sim *s, const struct sim_node *n);
     /* Receives each request to a receiver. */
     void (*receive)(struct sim *s, struct sim_node *from, const struct engine_send *send);
+    /* Sees each step of a node before its output is executed. May be NULL. */
+    void (*observe)(struct sim *s, const struct sim_node *n, const struct engine_input *in,
+                    const struct engine_output *o);
     struct template_zones zones; /* The time zones of the global nodes. */
     int64_t start_ms;            /* The simulation time at which the nodes start. */
 };

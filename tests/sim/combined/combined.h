@@ -23,7 +23,7 @@ bool tally_has_all_pairs(const struct tally *t);
 bool tally_has_excuses(const struct tally *t);
 
 /* generate.c */
-struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic);
+struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic, bool has_rosters);
 
 /* timeline.c */
 void organization_print(const struct organization *org);
@@ -56,6 +56,16 @@ struct posted_alert {
     int blind_until;    /* The alert cannot fire before this time. */
 };
 
+struct received_roster {
+    unsigned life; /* The run of the edge that has these shifts. */
+    struct {
+        int64_t from_wall_ms;
+        unsigned users;
+    } shifts[128];
+    size_t shifts_n;
+    int on_call_at[USERS]; /* The last time at which each user, or NOBODY, was on call. */
+};
+
 /* The state of a run. */
 struct world {
     struct record record;
@@ -73,6 +83,7 @@ struct world {
         char **v;
         size_t n, cap;
     } answer_urls;
+    struct received_roster rosters[G1]; /* One for each edge. */
     /* The results of reloads. */
     int primary[TEAMS];
     unsigned removed;
@@ -109,6 +120,12 @@ void files_add_global(struct buf *b, const struct sim *s);
 void files_add_alertmanager(struct buf *b, const struct sim *s);
 void files_add_routes(struct buf *b, const struct sim *s);
 void files_add_federation(struct buf *b, const struct sim *s);
+
+/* rosters.c */
+void rosters_observe(struct sim *s, const struct sim_node *n, const struct engine_input *in,
+                     const struct engine_output *o);
+void rosters_annotate(const struct world *w, struct message *m);
+void rosters_judge(const struct record *r, struct verdict *v);
 
 /* providers.c */
 void provider_receive(struct sim *s, struct sim_node *from, const struct engine_send *send);

@@ -11,6 +11,7 @@ static const char usage[] =
     "  --no-faults      Generate no faults.\n"
     "  --small          Use one global node and one edge per site, which is much faster.\n"
     "  --realistic      Also generate replicas, changing labels, wait steps and wrong clocks.\n"
+    "  --rosters        Use rosters on standby, disconnect a site, and check whom it pages.\n"
     "  --promise        Run only the promise checker, whose rule is Named.\n"
     "  --trace, --logs  Print the timeline with all messages, or also with the nodes' logs.\n"
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
@@ -22,7 +23,7 @@ static const char usage[] =
 
 struct command {
     uint64_t first, seeds, jobs, tolerated;
-    bool faults, coverage, counts_choices, skips_oracle, is_realistic, is_small;
+    bool faults, coverage, counts_choices, skips_oracle, is_realistic, is_small, has_rosters;
     enum detail detail;
     const char *timeline, *shrink;
     enum bug bug;
@@ -124,7 +125,7 @@ static void run_one(size_t index, void *ret, const void *arg)
     bool has_faults = false;
 
     if (c->timeline == NULL)
-        timeline = timeline_generate(c->first + index, c->faults, c->is_realistic);
+        timeline = timeline_generate(c->first + index, c->faults, c->is_realistic, c->has_rosters);
     else if (!timeline_read(c->timeline, &timeline))
         exit(2);
     if (c->is_small)
@@ -202,6 +203,7 @@ static bool parse_option(struct command *c, int option)
     c->faults &= option != 'c';
     c->coverage |= option == 'C';
     c->counts_choices |= option == 'h';
+    c->has_rosters |= option == 'R';
     c->is_small |= option == 'm';
     c->is_realistic |= option == 'r';
     c->skips_oracle |= option == 'p';
@@ -221,16 +223,25 @@ static bool parse_option(struct command *c, int option)
 
 int oracle_command(int argc, char **argv)
 {
-    static const struct option options[] = {
-        {"seed", required_argument, NULL, 'f'},     {"first", required_argument, NULL, 'f'},
-        {"seeds", required_argument, NULL, 'n'},    {"jobs", required_argument, NULL, 'j'},
-        {"no-faults", no_argument, NULL, 'c'},      {"promise", no_argument, NULL, 'p'},
-        {"small", no_argument, NULL, 'm'},          {"realistic", no_argument, NULL, 'r'},
-        {"trace", no_argument, NULL, 't'},          {"logs", no_argument, NULL, 'l'},
-        {"timeline", required_argument, NULL, 'T'}, {"shrink", required_argument, NULL, 'S'},
-        {"bug", required_argument, NULL, 'b'},      {"coverage", no_argument, NULL, 'C'},
-        {"choices", no_argument, NULL, 'h'},        {"tolerate", required_argument, NULL, 'o'},
-        {"help", no_argument, NULL, '?'},           {0}};
+    static const struct option options[] = {{"seed", required_argument, NULL, 'f'},
+                                            {"first", required_argument, NULL, 'f'},
+                                            {"seeds", required_argument, NULL, 'n'},
+                                            {"jobs", required_argument, NULL, 'j'},
+                                            {"no-faults", no_argument, NULL, 'c'},
+                                            {"promise", no_argument, NULL, 'p'},
+                                            {"small", no_argument, NULL, 'm'},
+                                            {"realistic", no_argument, NULL, 'r'},
+                                            {"trace", no_argument, NULL, 't'},
+                                            {"logs", no_argument, NULL, 'l'},
+                                            {"timeline", required_argument, NULL, 'T'},
+                                            {"shrink", required_argument, NULL, 'S'},
+                                            {"bug", required_argument, NULL, 'b'},
+                                            {"coverage", no_argument, NULL, 'C'},
+                                            {"choices", no_argument, NULL, 'h'},
+                                            {"tolerate", required_argument, NULL, 'o'},
+                                            {"rosters", no_argument, NULL, 'R'},
+                                            {"help", no_argument, NULL, '?'},
+                                            {0}};
     struct command c = {.first = 1, .seeds = 1, .jobs = 1, .faults = true};
     static char output[KIB(256)];
     int option;

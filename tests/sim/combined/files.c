@@ -119,6 +119,10 @@ void files_add_global(struct buf *b, const struct sim *s)
     buf_add_str(b, STR("schedules:\n"));
     add_schedule(b, w, TEAM_DB);
     add_schedule(b, w, TEAM_NET);
+    if (org->rosters)
+        buf_add_str(b, STR("rosters:\n"
+                           "- {sites: [ams1], schedules: [db-primary], contacts: [phone]}\n"
+                           "- {sites: [fra1], schedules: [net-primary], contacts: [phone]}\n"));
     buf_add_str(b, STR("escalation_policies:\n"));
     for (int team = TEAM_DB; team <= TEAM_ROOT; team++)
         add_policy(b, org, team);
@@ -167,6 +171,14 @@ void files_add_routes(struct buf *b, const struct sim *s)
                            "{matchers: [route=inactive], active_time_intervals: [outside]}]"));
 }
 
+static void add_gateway(struct buf *b, const struct organization *org, const char *name,
+                        const char *address)
+{
+    buf_add_fmt(
+        b, "- {name: %s, digest: %s, webhook_configs: [{url: 'http://provider/standby/%s'}]}\n",
+        name, yes_or_no(org->digests), address);
+}
+
 /* A reload does not change the edges' files, so a removed user stays in the standby steps. */
 void files_add_federation(struct buf *b, const struct sim *s)
 {
@@ -187,12 +199,17 @@ void files_add_federation(struct buf *b, const struct sim *s)
                     "             problem: '{{ .labels.problem }}', id: '{{ .labels.id }}'}\n"));
     if (org->standby_user == NOBODY)
         return;
-    buf_add_fmt(b,
-                "receivers: [{name: gateway, digest: %s, webhook_configs: [{url: "
-                "'http://provider/standby/%s'}]}]\n"
-                "standby:\n"
-                "  steps: [{notify: [{receiver: gateway, user: %s}], delay: %ds}]\n",
-                yes_or_no(org->digests), user, user, org->standby_delay);
+    buf_add_str(b, STR("receivers:\n"));
+    add_gateway(b, org, "gateway", user);
+    if (org->rosters)
+        add_gateway(b, org, "roster", "{{ .User.phone }}/{{ .User.name }}");
+    buf_add_str(b, STR("standby:\n  steps:\n"));
+    /* A site's roster has only one of these schedules, so the site skips the other step. */
+    for (int team = TEAM_DB; org->rosters && team <= TEAM_NET; team++)
+        buf_add_fmt(b, "  - {notify: [{receiver: roster, schedule: %s-primary}], delay: %ds}\n",
+                    team_names[team], org->standby_delay);
+    buf_add_fmt(b, "  - {notify: [{receiver: gateway, user: %s}], delay: %ds}\n", user,
+                org->standby_delay);
     if (org->ack_timeout > 0)
         buf_add_fmt(b, "  ack_timeout: %ds\n", org->ack_timeout);
 }

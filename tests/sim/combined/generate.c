@@ -476,21 +476,41 @@ static void add_faults(struct generator *g)
             add(g, (struct event){.t = e.t + between(g, e.span / 2, e.span),
                                   .verb = ANSWER,
                                   .incident = aim->incident,
-                                  .by = g->r.org.standby_user});
+                                  .by = g->r.org.rosters ? NOBODY : g->r.org.standby_user});
     }
     timeline_release(&stories);
 }
 
-struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic)
+/* Few random faults lead to standby, so this partition follows a change of the site's roster. */
+static void add_roster_outage(struct generator *g)
+{
+    unsigned site = site_of(a_node(g, EDGES)) & g->r.org.nodes;
+    int team = site & OF_SITE(0) ? TEAM_DB : TEAM_NET, t = between(g, FIRST_S, SECOND_HALF_S - 200);
+    struct event change = {.t = t, .verb = OVERRIDE, .nodes = a_node(g, GLOBALS), .team = team};
+    struct event cut = {.verb = CUT, .nodes = site, .others = g->r.org.nodes & GLOBALS};
+
+    change.user = FIRST_MEMBER(team) + between(g, 0, 1);
+    change.span = duration(g, 60, 480);
+    add(g, change);
+    cut.t = t + between(g, 0, 20);
+    cut.span = between(g, 180, SECOND_HALF_S + 20 - cut.t);
+    add(g, cut);
+}
+
+struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic, bool has_rosters)
 {
     struct generator g = {.r = {.end = END_S}, .is_realistic = is_realistic};
 
     rand_seed(&g.rand, seed);
     g.features = seed % 10 == 0 ? ONE(FEATURES) - 1 : (unsigned)rand_below(&g.rand, ONE(FEATURES));
+    g.features |= has_rosters ? ONE(FEATURE_STANDBY) | ONE(FEATURE_SCHEDULES) : 0;
+    g.r.org.rosters = has_rosters;
     draw_organization(&g);
     add_stories(&g);
     if (faults && seed % 7 != 0)
         add_faults(&g);
+    if (faults && has_rosters)
+        add_roster_outage(&g);
     add(&g, (struct event){.t = END_S - 3, .verb = LOOK});
     return g.r;
 }

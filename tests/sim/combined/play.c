@@ -178,6 +178,7 @@ struct record timeline_play(const struct record *timeline, enum detail detail)
                                            .add_alertmanager_yml = files_add_alertmanager,
                                            .add_routes_yml = files_add_routes,
                                            .wall_offset_ms = wall_offset_ms,
+                                           .observe = rosters_observe,
                                            .receive = provider_receive};
     unsigned nodes = timeline->org.nodes;
     struct world w = {.record = {.org = timeline->org, .end = timeline->end},
@@ -214,6 +215,8 @@ void timeline_judge(const struct record *timeline, enum detail detail, struct ve
     memset(ret, 0, sizeof(*ret));
     named_judge(&record, ret);
     safety_net_judge(&record, ret);
+    if (record.org.rosters)
+        rosters_judge(&record, ret);
     if (!timeline->skips_oracle)
         oracle_judge(&record, ret);
     timeline_release(&record);

@@ -264,6 +264,7 @@ void provider_receive(struct sim *s, struct sim_node *from, const struct engine_
         report->text = xstrndup(url.p, url.n);
     }
     m.is_unconfirmed = is_lost;
+    rosters_annotate(w, &m);
     *VEC_PUSH(&w->record.messages) = m;
     trace(s, &m);
 }

@@ -71,6 +71,7 @@ static const struct setting org_settings[] = {
     {"support_begins", OF_ORG(support_begins), RUN_MAX_S},
     {"standby_user", OF_ORG(standby_user), USERS, user_names},
     {"standby_delay", OF_ORG(standby_delay), NEVER},
+    {"rosters", OF_ORG(rosters), 2},
     {"db_wait", OF_ORG(wait[TEAM_DB]), NEVER},
     {"net_wait", OF_ORG(wait[TEAM_NET]), NEVER},
     {"edge_inhibition", OF_ORG(edge_inhibition), 2},

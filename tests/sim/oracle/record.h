@@ -88,6 +88,7 @@ struct organization {
     int skew_ms;                /* Is added to `skew`. */
     int mute_begins, mute_ends; /* When the time intervals suppress their alerts. */
     unsigned show_alerts;       /* 1 if the trace lists the alerts that each page names. */
+    unsigned rosters; /* 1 if standby first pages the primary of db in ams1, and of net in fra1. */
 };
 
 enum verb {
@@ -197,6 +198,8 @@ struct message {
     unsigned alarms, missing_edges;
     bool has_missed_alarm, has_other_alarm;
     unsigned not_paged; /* The incidents for which it pages with TocsinAlertNotPaged. */
+    /* When the sender's roster last had the recipient on call, or no one for a fixed recipient. */
+    int on_call_at;
 };
 
 struct record {
