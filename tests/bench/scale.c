@@ -9,7 +9,11 @@
  *
  * With --answer, a user then acknowledges all incidents, the paging node fails, and the user
  * resolves them at another node. With --count, steps take no time, so the numbers of bytes are
- * repeatable. */
+ * repeatable.
+ *
+ * With --idle, there are no alerts, and the program extrapolates a day's traffic from one ordinary
+ * minute and the minute around midnight. With --rosters, each site has a roster with a daily
+ * rotation of eight users. */
 #include "global/core/config/config.h"
 #include "global/core/global.h"
 #include "global/core/incident/incident_table.h"
@@ -21,6 +25,7 @@
 #include "common/base/buf.h"
 #include "edge/core/edge.h"
 #include "edge/core/node/node.h"
+#include "edge/core/roster/stored_roster.h"
 #include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/uplink.h"
 #include "global/core/node/node.h"
@@ -33,12 +38,13 @@
 #define SETTLE_S 60 /* Time for paging duty to be granted. */
 #define ANSWER_S 40 /* Longer than the wait before uncovered alerts page. */
 #define FAILOVER_MAX_S 8
+#define ROTATION_USERS 8
 #define TIMEOUT_S 900
 #define IDLE_CPU 0.05 /* Share of one CPU below which a node counts as idle. */
 
 struct load {
     int64_t sites, nodes, alerts, incidents, alerts_max;
-    bool wide, answer, count;
+    bool wide, answer, count, idle, rosters;
     uint8_t *paged; /* Number of pages for each incident. */
     size_t paged_n, duplicates_n, others_n;
     int64_t begin_us, first_us, last_us;
@@ -70,6 +76,36 @@ static void add_globals(struct buf *b, const struct load *l)
     buf_add_str(b, STR("]\n"));
 }
 
+static void add_rosters(struct buf *b, const struct load *l)
+{
+    buf_add_str(b, STR("users:\n"));
+    for (int64_t i = 0; i < l->sites * ROTATION_USERS; i++)
+        buf_add_fmt(b,
+                    "- {name: engineer%ld, contacts: {phone: '+49171555%04ld'}, notify: "
+                    "[{receiver: sre}]}\n",
+                    i, i);
+    buf_add_str(b, STR("schedules:\n"));
+    for (int64_t site = 0; site < l->sites; site++) {
+        buf_add_fmt(b, "- {name: site%ld, time_zone: UTC, layers: [{users: [", site);
+        for (int64_t i = 0; i < ROTATION_USERS; i++)
+            buf_add_fmt(b, "engineer%ld, ", site * ROTATION_USERS + i);
+        buf_add_str(b, STR("], start: '2025-01-06 09:00', every: 1d}]}\n"));
+    }
+    buf_add_str(b, STR("rosters:\n"));
+    for (int64_t site = 0; site < l->sites; site++)
+        buf_add_fmt(b, "- {sites: [site%ld], schedules: [site%ld], contacts: [phone]}\n", site,
+                    site);
+}
+
+static void add_standby(struct buf *b, const char *site, const struct load *l)
+{
+    buf_add_str(b, STR("receivers: [{name: sms, webhook_configs: [{url: 'http://sms/'}]}]\n"
+                       "standby:\n  steps:\n"));
+    if (l->rosters)
+        buf_add_fmt(b, "  - notify: [{schedule: %s, receiver: sms}]\n", site);
+    buf_add_str(b, STR("  - notify: [{receiver: sms}]\n"));
+}
+
 static void start(struct net *net, size_t node, struct engine_input *config)
 {
     struct engine_input in = {.kind = ENGINE_START, .start = {.fresh = true}};
@@ -95,6 +131,8 @@ static void start_global(struct net *net, size_t node, const struct load *l)
             "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 2h}]}]\n"
             "cluster: {secret_file: key}\nglobals: "));
     add_globals(&text, l);
+    if (l->rosters)
+        add_rosters(&text, l);
     config_report_init(&report, STR("global.yml"));
     if (global_config_parse(buf_str(&text), MATCHER_FALLBACK, &in.global_config, &report) < 0 ||
         global_config_set_secret(in.global_config, STR("0123456789abcdef0123456789abcdef"), NULL) <
@@ -129,6 +167,8 @@ static void start_edge(struct net *net, size_t node, const struct load *l)
                 "  tls: {cert_file: e.pem, key_file: e.key, ca_file: ca.pem}\n  globals: ",
                 id->site);
     add_globals(&text, l);
+    if (l->idle || l->rosters)
+        add_standby(&text, id->site, l);
     federation = buf_str(&text);
     config_report_init(&report, STR("alertmanager.yml"));
     config_report_init(&other, STR("federation.yml"));
@@ -137,7 +177,7 @@ static void start_edge(struct net *net, size_t node, const struct load *l)
         abort();
     config_report_clear(&report);
     config_report_clear(&other);
-    if (l->answer) { /* A fast failover requires that the edges of a site form a cluster. */
+    if (l->answer || l->idle) { /* Fast failover and gossip require a cluster at each site. */
         options.node = str_from(id->node);
         options.cluster = (struct cluster_options){.name = options.node,
                                                    .at = net_address(node),
@@ -252,15 +292,20 @@ static void report_nodes(struct net *net, int64_t s)
 
 /* ---- answers and failover ---- */
 
-static void report_traffic(struct net *net, const char *phase, size_t pager)
+static uint64_t bytes_sent(const struct net *net)
 {
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < net->n; i++)
         bytes += net->nodes[i].sent_bytes;
+    return bytes;
+}
+
+static void report_traffic(struct net *net, const char *phase, size_t pager)
+{
     printf("%-12s %7.1f MiB sent in total; the paging node sent %.1f MiB and used %.2f s of CPU "
            "time\n",
-           phase, (double)bytes / MIB(1), (double)net->nodes[pager].sent_bytes / MIB(1),
+           phase, (double)bytes_sent(net) / MIB(1), (double)net->nodes[pager].sent_bytes / MIB(1),
            net->nodes[pager].cpu_s);
     reset_usage(net);
 }
@@ -354,6 +399,44 @@ static bool answer(struct net *net, const struct load *l)
     return ok;
 }
 
+static bool run_storm(struct net *net, struct load *l)
+{
+    printf("%ld sites of %d edges, %ld global nodes, %ld critical alerts; at rest g1 takes %.1f %% "
+           "of a processor\n",
+           l->sites, EDGES, l->nodes, l->alerts, 100 * net->nodes[0].cpu_s / (SETTLE_S + 5));
+    int64_t seconds = storm(net, l);
+    bool ok = l->others_n == 0; /* A failover raises an alarm, so check this first. */
+
+    if (l->answer)
+        ok &= answer(net, l);
+    else
+        report_nodes(net, seconds);
+    return ok && l->paged_n == (size_t)l->incidents && l->duplicates_n == 0;
+}
+
+/* ---- idle traffic ---- */
+
+static uint64_t idle_minute(struct net *net)
+{
+    reset_usage(net);
+    net_run(net, 60 * US_PER_S);
+    return bytes_sent(net);
+}
+
+/* Returns whether every edge that needs a roster has received it and its daily extension. */
+static bool run_idle(struct net *net, const struct load *l)
+{
+    uint64_t ordinary = idle_minute(net);
+    uint64_t midnight = idle_minute(net);
+    int64_t extended = 0;
+
+    for (size_t i = net->globals_n; i < net->n; i++)
+        extended += edge_modules((struct edge *)net->nodes[i].engine)->roster->updates == 2;
+    printf("%lu bytes per minute, %lu around midnight, %lu bytes per day; %ld extended rosters\n",
+           ordinary, midnight, ordinary * (MS_PER_DAY / MS_PER_MIN - 1) + midnight, extended);
+    return extended == (l->rosters ? l->sites * EDGES : 0);
+}
+
 static bool read_load(int argc, char **argv, struct load *l)
 {
     int64_t *const numbers[] = {&l->sites, &l->nodes, &l->alerts, &l->incidents, &l->alerts_max};
@@ -364,6 +447,10 @@ static bool read_load(int argc, char **argv, struct load *l)
             l->answer = true;
         else if (strcmp(argv[i], "--count") == 0)
             l->count = true;
+        else if (strcmp(argv[i], "--idle") == 0)
+            l->idle = l->count = true;
+        else if (strcmp(argv[i], "--rosters") == 0)
+            l->rosters = true;
         else if (n == ARRAY_SIZE(numbers) || !str_to_i64(str_from(argv[i]), numbers[n++]))
             return false;
     }
@@ -382,8 +469,8 @@ int main(int argc, char **argv)
     struct net net;
 
     if (!read_load(argc, argv, &l)) {
-        fprintf(stderr, "usage: bench_scale [--answer] [--count] [sites [nodes [alerts [incidents "
-                        "[alerts.max]]]]]\n");
+        fprintf(stderr, "usage: bench_scale [--answer | --idle] [--count] [--rosters] "
+                        "[sites [nodes [alerts [incidents [alerts.max]]]]]\n");
         return 2;
     }
     l.paged = xcalloc((size_t)l.incidents, 1);
@@ -391,6 +478,7 @@ int main(int argc, char **argv)
     net.on_page = on_page;
     net.arg = &l;
     net.ignores_cpu = l.count;
+    net.wall_offset_ms = l.idle ? 16 * MS_PER_H - (SETTLE_S + 90) * MS_PER_S : 0;
     for (size_t i = 0; i < net.globals_n; i++)
         start_global(&net, i, &l);
     for (size_t i = net.globals_n; i < net.n; i++) {
@@ -399,17 +487,9 @@ int main(int argc, char **argv)
             net_run(&net, 5 * US_PER_S * EDGES / (int64_t)net.n);
     }
     net_run(&net, SETTLE_S * US_PER_S);
-    printf("%ld sites of %d edges, %ld global nodes, %ld critical alerts; at rest g1 takes %.1f %% "
-           "of a processor\n",
-           l.sites, EDGES, l.nodes, l.alerts, 100 * net.nodes[0].cpu_s / (SETTLE_S + 5));
-    int64_t seconds = storm(&net, &l);
-    bool ok = l.others_n == 0; /* A failover raises an alarm, so check this first. */
+    bool ok = l.idle ? run_idle(&net, &l) : run_storm(&net, &l);
 
-    if (l.answer)
-        ok &= answer(&net, &l);
-    else
-        report_nodes(&net, seconds);
     net_clear(&net);
     free(l.paged);
-    return !ok || l.paged_n != (size_t)l.incidents || l.duplicates_n > 0;
+    return !ok;
 }

@@ -257,7 +257,7 @@ void net_step(struct net *net, size_t node, struct engine_input *in)
     struct engine_output o;
 
     in->now = (struct now){.mono_ms = MS_PER_DAY + net->now_us / 1000,
-                           .wall_ms = WALL_START_MS + net->now_us / 1000};
+                           .wall_ms = WALL_START_MS + net->wall_offset_ms + net->now_us / 1000};
     o = engine_step(n->engine, in, net->arena);
     took_s = net->ignores_cpu ? 0 : took_s + cpu_s();
     n->cpu_s += took_s;

@@ -31,8 +31,9 @@ struct net {
     struct net_node *nodes; /* The global nodes come first and are named g1, g2 and so on. */
     size_t globals_n, n;
     int64_t now_us;
-    bool ignores_cpu; /* Steps take no virtual time, so that a run is repeatable. */
-    size_t confirmed; /* The number of responses to net_post that had status 200. */
+    int64_t wall_offset_ms; /* If it is 0, the run begins at 08:00 UTC. */
+    bool ignores_cpu;       /* Steps take no virtual time, so that a run is repeatable. */
+    size_t confirmed;       /* The number of responses to net_post that had status 200. */
     void (*on_page)(struct net *net, struct str body, void *arg);
     void *arg;
     /* The remaining members are private. */
