@@ -32,6 +32,8 @@ users:
   - {name: bob, contacts: {phone: "1002"}, notify: [{receiver: phone}]}
 schedules:
   - {name: storage, time_zone: UTC, layers: [{users: [ann], start: 2026-01-05 09:00, every: 1w}]}
+rosters:
+  - {sites: ["*"], schedules: [storage], contacts: [phone]}
 teams:
   - {name: root, escalation_policy: sre, roles: {primary: sre-pager}}
   - {name: storage, parent: root, owns: ['team="storage"'], escalation_policy: default, members: [ann, bob],
@@ -79,7 +81,12 @@ groups:
 # Who is paged while the site reaches no global node; what a Prometheus that dies cannot tell; and what nobody here could
 # tell if all of this died.
 FEDERATION_EXTRA = """\
-standby: {steps: [{notify: [{receiver: dc-sms}], delay: 35s}]}
+receivers:
+  - {name: dc-phone, webhook_configs: [{url: "@RECEIVER@/dc-phone/{{ .User.phone }}"}]}
+standby:
+  steps:
+    - {notify: [{schedule: storage, receiver: dc-phone}], delay: 35s}
+    - {notify: [{receiver: dc-sms}], delay: 35s}
 heartbeats:
   - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 1m}
 snitch: {url: "@RECEIVER@/snitch/edges", every: 10s}
@@ -330,6 +337,8 @@ def cut_off_ams1(demo, disk):
     say(f"The second page arrived after {second - first:.1f} seconds (the step delay is {STEP_S} seconds). Reconnected ams1")
     if second - first < STEP_S - 1:
         raise AssertionError("the second page for CacheDown arrived too early")
+    if not any(r["path"] == "/dc-phone/1001" for r in demo.receiver.pages()):
+        raise AssertionError("the edge did not page ann, who is on call")
     wait_for("ams1 to assign paging duty again", 60, lambda: demo.cluster.duty_holder("ams1"))
     return cache
 

@@ -50,6 +50,7 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
     (config / "sites/ams1/web.yml").write_text("access: {roles: {people(admins): admin}}\n")
     # Only the files of fra1 name people who do not exist.
     (config / "sites/fra1/federation.yml").write_text((config / "edge/federation.yml").read_text().replace("people(sre)", "carol"))
+    replace(config / "sites/fra1/federation.yml", "{{ .User.email }}", "carol@example.org")
     (config / "sites/fra1/web.yml").write_text(f"basic_auth_users: {{dave: $2y$10${'e' * 53}}}\n")
     status, output = prepare(tmp_path, "-e", "tocsin_strict=true")
     assert status != 0 and re.search(r"fra1/federation.yml:\d+: .*carol", output) and re.search(r"fra1/web.yml:\d+: .*dave", output)
@@ -62,7 +63,9 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
     federation = yaml.safe_load((rendered / "sites/ams1/federation.yml").read_text())
     assert (federation["site"], federation["peers"], len(federation["uplink"]["globals"])) == ("ams1", {"expected": 2}, 3)
     addresses = {receiver["name"]: receiver["email_configs"][0]["to"] for receiver in federation["receivers"]}
-    assert {to["user"]: addresses[to["receiver"]] for to in federation["standby"]["steps"][0]["notify"]} == {
+    assert federation["standby"]["steps"][0]["notify"] == [{"receiver": "standby", "schedule": "sre-oncall"}]
+    assert addresses["standby"] == "{{ .User.email }}"
+    assert {to["user"]: addresses[to["receiver"]] for to in federation["standby"]["steps"][1]["notify"]} == {
         "alice": "alice@example.org", "bob": "bob@example.org"}
     web = yaml.safe_load((rendered / "sites/ams1/web.yml").read_text())
     assert web["basic_auth_users"] == {"alice": EDGE_HASH} and web["access"]["roles"] == {"alice": "admin"}
@@ -121,6 +124,7 @@ def test_encrypted_secrets_are_decrypted_and_the_deployment_is_healthy(tmp_path)
     try:
         wait_for("the warning", 90, lambda: "Heartbeat watchdog has never been received at site fra1" in ctl("status"))
         ctl("alert add alertname=Watchdog")
+        wait_for("the roster", 60, lambda: re.search(r"sre-oncall +alice +standby +immediately", ctl("standby show")))
         ctl("maintenance add site=fra1 --duration=2h --comment=upgrade")
         wait_for("the silence at the edge", 60, lambda: "upgrade" in ctl("silence query"))
         wait_for("a healthy status", 90, lambda: re.match(r"(?s)OK: .*at 1 of 1 sites.*maintenance window for site fra1", ctl("status")))

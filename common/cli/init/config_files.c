@@ -156,6 +156,18 @@ static void add_people(struct buf *b, const struct plan *p)
                 contact_name(p), schedule_name(p), user);
 }
 
+static void add_rosters(struct buf *b, const struct plan *p)
+{
+    bool has_contact = p->contact == CONTACT_EMAIL || p->contact == CONTACT_NTFY;
+
+    buf_add_fmt(b,
+                "\n"
+                "# Edges store these shifts and contacts, so that a disconnected site can page.\n"
+                "rosters:\n"
+                "  - {sites: [\"*\"], schedules: [%s], contacts: [%s]}\n",
+                schedule_name(p), has_contact ? contact_name(p) : "");
+}
+
 static void add_teams(struct buf *b, const struct plan *p)
 {
     buf_add_fmt(b,
@@ -221,6 +233,7 @@ void init_global_yml(struct buf *b, const struct plan *p)
                 contact_name(p));
     add_integration(b, p, FOR_USERS);
     add_people(b, p);
+    add_rosters(b, p);
     add_teams(b, p);
     add_access(b, p);
 }
@@ -320,10 +333,14 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
         "# Prefer a receiver that works while the site is disconnected.\n"
         "standby:\n"
         "  steps:\n"
+        "    - {notify: [{receiver: standby-oncall, schedule: %s}], delay: 10m}\n"
+        "    # One recipient must have a fixed address, which works without a roster.\n"
         "    - {notify: [{receiver: standby-pager, user: %s}], delay: 10m}\n"
         "receivers:\n"
-        "  - name: standby-pager\n",
-        plan_site_size(p, edge->site), quoted(p, p->user));
+        "  - name: standby-oncall\n",
+        plan_site_size(p, edge->site), schedule_name(p), quoted(p, p->user));
+    add_integration(b, p, FOR_USERS);
+    buf_add_str(b, STR("  - name: standby-pager\n"));
     add_integration(b, p, FOR_STANDBY);
 }
 

@@ -32,7 +32,10 @@ edge:
   site: ""
   # Global nodes to connect to, as a list of {name, url}. Defaults to the global nodes of this release.
   globals: []
-  # Additional settings for the federation file, such as standby.
+  # Additional settings for the federation file, such as standby. This example pages the on-call engineer, and then a fixed recipient:
+  #   standby: {steps: [{notify: [{schedule: sre, receiver: sms}]}, {notify: [{receiver: desk}]}]}
+  # It needs this entry in globalNode.config:
+  #   rosters: [{sites: ["*"], schedules: [sre], contacts: [phone]}]
   federationConfig: {}
   # Contents of web.yml, which configures TLS and authentication for the web interface and the API.
   webConfig: {}

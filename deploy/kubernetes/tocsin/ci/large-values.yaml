@@ -24,7 +24,12 @@ edge:
     team.tmpl: '{{ define "team.title" }}{{ .CommonLabels.alertname }}{{ end }}'
   federationConfig:
     forward: {matchers: ['severity=~"critical|page"']}
-    standby: {steps: [{notify: [{receiver: team-chat}], delay: 5m}]}
+    receivers:
+      - {name: sms, webhook_configs: [{url: "http://modem.example.org/{{ .User.phone }}"}]}
+    standby:
+      steps:
+        - {notify: [{schedule: sre, receiver: sms}], delay: 5m}
+        - {notify: [{receiver: team-chat}], delay: 5m}
   webConfig:
     http_server_config: {headers: {X-Frame-Options: deny}}
   externalUrl: https://alerts.example.org/fra1
@@ -53,6 +58,12 @@ globalNode:
   config:
     receivers:
       - {name: sre-pager, webhook_configs: [{url: "http://pager.example.org/sre"}]}
+    users:
+      - {name: bob, contacts: {phone: "+491715550100"}, notify: [{receiver: sre-pager}]}
+    schedules:
+      - {name: sre, time_zone: UTC, layers: [{users: [bob]}]}
+    rosters:
+      - {sites: [fra1], schedules: [sre], contacts: [phone]}
     teams:
       - {name: root, escalation_policy: default, roles: {primary: sre-pager}}
       - {name: storage, owns: ['team="storage"'], delegate: teams/storage/team.yml}

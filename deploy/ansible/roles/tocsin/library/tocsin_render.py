@@ -213,7 +213,7 @@ class People:
 
 
 def with_contacts(name: str, value: Any, user: dict[str, Any]) -> Any:
-    """Returns a copy of a receiver in which {{ .User.KEY }} is replaced, because edges do not know the users."""
+    """Returns a copy of a receiver in which {{ .User.KEY }} is replaced, so that it works without a roster."""
     def contact(match: re.Match[str]) -> str:
         contacts = section("people.yml", copy.copy(user), "contacts") | {"name": user["name"]}
         if match[1] not in contacts:
