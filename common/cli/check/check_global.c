@@ -13,6 +13,7 @@
 #include "common/io/sys/template_files.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/oncall_coverage_check.h"
+#include "global/core/config/roster_scope.h"
 #include "global/io/config_loader.h"
 
 #include <stdio.h>
@@ -522,11 +523,48 @@ static size_t count_of(const struct yaml_node *n, enum yaml_kind kind)
     return n != NULL && n->kind == kind ? n->n : 0;
 }
 
+static struct str scalar_at(const struct yaml_node *map, const char *key)
+{
+    const struct yaml_node *n = yaml_find(map, key);
+
+    return n != NULL && n->kind == YAML_SCALAR ? n->text : STR_EMPTY;
+}
+
+static void check_roster_name(const struct yaml_node *recipient, struct str site,
+                              const struct check *check, struct error_list *warnings)
+{
+    struct str schedule = scalar_at(recipient, "schedule"),
+               user = scalar_at(recipient, "roster_user");
+    const char *missing_in = NULL;
+
+    if (schedule.n == 0 && user.n == 0)
+        return;
+    for (size_t i = 0; i < check->files.n; i++) {
+        const struct named_file *global = &check->files.v[i];
+        const struct context *x;
+
+        if (global->kind != CONFIG_OF_GLOBAL)
+            continue;
+        x = cached_context(&check->contexts->named[i], global, (struct config_load_options){0},
+                           check);
+        if (x->errors.n > 0 || site_roster_lists(x->l.c, site, schedule, user))
+            return;
+        missing_in = global->path;
+    }
+    if (missing_in != NULL)
+        error_list_add(warnings, recipient->line,
+                       "\"%.70s\" is not in this site's roster; list it under rosters in %s, or "
+                       "change the standby step",
+                       schedule.n > 0 ? schedule.p : user.p, missing_in);
+}
+
 /* A user whom only some global.yml files lack gets a note, because the files can belong to
  * different installations. */
-static void check_step_users(const struct yaml_node *steps, const struct check *check,
+static void check_step_users(const struct yaml_node *root, const struct check *check,
                              struct arena *a, struct error_list *warnings)
 {
+    const struct yaml_node *steps = yaml_find(yaml_find(root, "standby"), "steps");
+
     for (size_t n = 0; n < count_of(steps, YAML_LIST); n++) {
         const struct yaml_node *notify = yaml_find(steps->items[n], "notify");
 
@@ -534,6 +572,7 @@ static void check_step_users(const struct yaml_node *steps, const struct check *
             const struct yaml_node *user = yaml_find(notify->items[k], "user");
             struct user_search s;
 
+            check_roster_name(notify->items[k], scalar_at(root, "site"), check, warnings);
             if (user == NULL || user->kind != YAML_SCALAR)
                 continue;
             s = search_user(user->text, check, a);
@@ -572,7 +611,7 @@ void check_user_references(const struct named_file *f, const struct check *check
 
     if (f->kind == CONFIG_OF_FEDERATION &&
         yaml_parse_standard(buf_str(&f->text), a, &root, &ignored) == 0)
-        check_step_users(yaml_find(yaml_find(root, "standby"), "steps"), check, a, warnings);
+        check_step_users(root, check, a, warnings);
     if (f->kind == CONFIG_OF_WEB && yaml_parse(buf_str(&f->text), a, &root, &ignored) == 0) {
         check_logins(yaml_find(root, "basic_auth_users"), "password", check, a, warnings);
         check_logins(yaml_find(yaml_find(root, "access"), "roles"), "role", check, a, warnings);

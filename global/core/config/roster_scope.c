@@ -11,6 +11,21 @@ bool site_has_roster(const struct global_config *c, struct str site)
     return false;
 }
 
+bool site_roster_lists(const struct global_config *c, struct str site, struct str schedule,
+                       struct str user)
+{
+    for (size_t n = 0; n < c->rosters_n; n++) {
+        const struct roster_entry *e = &c->rosters[n];
+
+        if (!roster_entry_has_site(e, site))
+            continue;
+        if (str_is_among(schedule, e->schedules.v, e->schedules.n) ||
+            str_is_among(user, e->users.v, e->users.n))
+            return true;
+    }
+    return false;
+}
+
 static bool is_in_layers(const struct schedule *s, struct str user)
 {
     for (size_t n = 0; s != NULL && n < s->layers_n; n++) {
