@@ -16,6 +16,7 @@
 #include "global/core/sites/stale_reports.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/resume_after_standby.h"
+#include "global/core/standby/team_notices.h"
 
 #include <errno.h>
 
@@ -219,6 +220,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                                    out); /* Their alerts may have followed the journal. */
                 node_status_took_over(g);
             }
+            standby_notify_teams(g, s, out);
             /* If this node is the new holder, the incidents are reviewed when its lease arrives. */
             if (moved && (had_duty || !str_eq_c(h.holder, node_name(g))))
                 node_events(g)->on_duty_change(g, s->site, out);

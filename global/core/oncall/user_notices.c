@@ -155,7 +155,7 @@ static const struct notice *build_notice(const struct global *g,
     if (strcmp(t->reason, USER_NOTICE_ON_CALL) == 0)
         alert->generator_url = user_notice_schedule_url(g, t->schedule, a);
     *n = (struct notice){.receiver = to->name,
-                         .user = &p->user,
+                         .user = p != NULL ? &p->user : NULL,
                          .group_key = arena_fmt(a, "%s/" STR_FMT, t->reason, STR_ARG(t->about)),
                          .group_labels = {labels.v, 1},
                          .common_labels = labels,
@@ -172,16 +172,33 @@ static void add(struct global *g, const struct user_notice_content *t, const str
 {
     struct user_notice *r = xcalloc(1, sizeof(*r));
     struct arena *a = arena_new(0);
+    struct str target =
+        p != NULL ? arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(p->user.name), STR_ARG(to->name))
+                  : to->name;
 
     r->arena = a;
     r->tracker = t->tracker;
     r->notice = build_notice(g, t, p, to, a);
     outbox_add(outbox(g), &r->outgoing, arena_str(a, t->about));
-    outbox_bind(outbox(g), &r->outgoing, t->config != NULL ? t->config : node_config(g),
-                arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(p->user.name), STR_ARG(to->name)),
+    outbox_bind(outbox(g), &r->outgoing, t->config != NULL ? t->config : node_config(g), target,
                 &to->v[entry], a);
     r->outgoing.attempt.deadline_mono_ms = node_now(g).mono_ms + USER_NOTICE_RETRY_MS;
     outbox_schedule(outbox(g), &r->outgoing, node_now(g).mono_ms);
+}
+
+static void send_to(struct global *g, const struct user_notice_content *t, const struct person *p,
+                    const struct receiver *to, struct out *out)
+{
+    if (outbox(g)->n + to->n > USER_NOTICES_MAX) {
+        OUT_LOG(out, LOG_WARN, COMPONENT,
+                "too many pending reminders; dropping a notification to the user",
+                KV("id", t->about), KV("user", p != NULL ? p->user.name : to->name));
+        return;
+    }
+    for (size_t i = 0; i < to->n; i++) {
+        if (!to->v[i].is_call)
+            add(g, t, p, to, i);
+    }
 }
 
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
@@ -189,18 +206,15 @@ void user_notice_send(struct global *g, const struct user_notice_content *t, con
 {
     const struct receiver *to = t->is_urgent ? urgent_receiver(p) : quiet_receiver(p);
 
-    if (to == NULL)
-        return;
-    if (outbox(g)->n + to->n > USER_NOTICES_MAX) {
-        OUT_LOG(out, LOG_WARN, COMPONENT,
-                "too many pending reminders; dropping a notification to the user",
-                KV("id", t->about), KV("user", p->user.name));
-        return;
-    }
-    for (size_t i = 0; i < to->n; i++) {
-        if (!to->v[i].is_call)
-            add(g, t, p, to, i);
-    }
+    if (to != NULL)
+        send_to(g, t, p, to, out);
+}
+
+void user_notice_send_shared(struct global *g, const struct user_notice_content *t,
+                             const struct receiver *to, struct out *out)
+{
+    if (!keeps_open(to))
+        send_to(g, t, NULL, to, out);
 }
 
 /* ---- silence reminders ---- */

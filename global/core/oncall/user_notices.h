@@ -20,11 +20,13 @@
 #define USER_NOTICE_EDIT "edit"
 #define USER_NOTICE_ON_CALL "on call"
 #define USER_NOTICE_NO_ANSWER "no answer"
+#define USER_NOTICE_STANDBY "standby acknowledgement"
 
 struct arena;
 struct global;
 struct global_config;
 struct person;
+struct receiver;
 struct silence;
 
 /* Lets the sender follow a notice, which has one message for each integration of its receiver. */
@@ -69,6 +71,9 @@ struct str user_notice_schedule_url(const struct global *g, struct str schedule,
 /* Sends a notice to the person `p` from this node. */
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out);
+/* Sends a notice to a shared receiver, unless that would make a call or stay open as a page. */
+void user_notice_send_shared(struct global *g, const struct user_notice_content *t,
+                             const struct receiver *to, struct out *out);
 
 /* Reminds the author of a silence that it will end soon or has ended. `firing` is the number of
  * firing alerts that the silence matches. */

@@ -81,6 +81,7 @@ struct site {
     /* Records of what the site's edges did on standby, by id. Owned by standby/journal.h. */
     struct standby_report *standby;
     bool acks_await_backlog; /* See standby_ack_awaits_backlog. */
+    bool has_new_acks;       /* They come from standby, and may need a notice to a team. */
     /* When the pages sent on standby are added to the timelines, or 0 if none are pending. */
     int64_t timeline_due_mono_ms;
     struct {           /* Owned by rosters/rosters.c. */

@@ -66,8 +66,8 @@ static bool is_by_user(const struct standby_report *d)
     return d->r.ack.by_user;
 }
 
-static bool is_member(const struct global *g, const struct team *team, struct str user,
-                      struct arena *a)
+bool standby_user_is_member(const struct global *g, const struct team *team, struct str user,
+                            struct arena *a)
 {
     for (size_t n = 0; n < team->members.n && user.n > 0; n++) {
         if (str_eq(login_owner(node_config(g), team->members.v[n], a), user))
@@ -106,7 +106,7 @@ static const char *objection(const struct global *g, const struct member *m,
         return "the incident has been escalated or reassigned since";
     if (user.n == 0 && is_by_user(d))
         return "this user does not exist at the global tier";
-    if (is_member(g, team, user, a))
+    if (standby_user_is_member(g, team, user, a))
         return NULL;
     d = standby_report_of(m); /* An earlier snooze has the teams of the whole report. */
     if (d->teams_version != members_version(g))
@@ -123,8 +123,8 @@ bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
 {
     return d->covered.n > 1 && ack_find(m->incident, str_from(d->r.ack.id)) == NULL &&
            has_backlog(m->stream) &&
-           !is_member(g, m->incident->team, login_owner(node_config(g), str_from(d->r.ack.by), a),
-                      a) &&
+           !standby_user_is_member(g, m->incident->team,
+                                   login_owner(node_config(g), str_from(d->r.ack.by), a), a) &&
            objection(g, m, d, a) == NULL;
 }
 

@@ -10,7 +10,10 @@ struct global;
 struct member;
 struct out;
 struct standby_report;
+struct team;
 
+bool standby_user_is_member(const struct global *g, const struct team *team, struct str user,
+                            struct arena *a);
 /* Returns whether the report's acknowledgement applies to the member's incident. If it does not,
  * the reason is added to the incident's timeline. */
 bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,

@@ -216,6 +216,7 @@ static void add_report(struct global *g, const struct stream *s,
     if (strcmp(report->r.ack.id, d->r.ack.id) == 0)
         keep_snoozes(d, o);
     keep_pages(g, s, d, o);
+    site->has_new_acks |= d->r.ack.id[0] != '\0';
 }
 
 int standby_merge_journal(struct global *g, const struct stream *s, struct json_object *list,

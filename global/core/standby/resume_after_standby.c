@@ -309,6 +309,7 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
     a = ack_record(g, i, &answer);
     if (a == NULL)
         return NULL;
+    m->stream->site->has_new_acks = true;
     ack_log(i, a, "edge", out);
     standby_timeline_add_ack(g, i, d, out);
     if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms)

@@ -15,7 +15,8 @@
 #define PAGE_OR(page, other) IF_PAGE CALL(page) "{{ else }}" other "{{ end }}"
 
 /* Tests for a notice to a user, whose alert name is the complete subject. */
-#define IS_USER_NOTICE "eq .NotificationReason \"on call\" \"no answer\""
+#define IS_USER_NOTICE \
+    "eq .NotificationReason \"on call\" \"no answer\" \"standby acknowledgement\""
 #define IF_DIGEST "{{ if .Digest }}"
 
 /* clang-format off */
