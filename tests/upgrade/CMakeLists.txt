@@ -19,6 +19,7 @@ tocsin_upgrade_test(downgrade test_downgrade.py)
 tocsin_upgrade_test(edits test_edits.py)
 tocsin_upgrade_test(job_failures test_job_failures.py)
 tocsin_upgrade_test(status test_status.py)
+tocsin_upgrade_test(roster_steps test_roster_steps.py)
 tocsin_upgrade_test(permissions test_permissions.py)
 tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
 # Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.

@@ -125,6 +125,17 @@ def test_a_removed_user_leaves_the_roster(c):
     assert 'the roster lists the undefined user "leaver"' in check.stdout + check.stderr
 
 
+@pytest.mark.parametrize(("old", "new", "message"), [
+    ("vacant", "typo", '"typo" is not in this site\'s roster'),
+    ('{"receiver": "desk"}', '{"receiver": "desk", "schedule": "site"}', "standby.steps has no fixed recipient"),
+    ('"schedule": "site"', '"schedule": "site", "user": "ann"', "only one of user, schedule and roster_user"),
+])
+def test_check_config_reports_wrong_steps(c, old, new, message):
+    c.write("wrong.yml", c.federation_yml("fra1", "e1").replace(old, new))
+    check = c.tocsinctl("check-config", *map(c.path, ("global.yml", "wrong.yml", "alertmanager.yml")), check=False)
+    assert message in check.stdout + check.stderr and '"dana" is not' not in check.stdout + check.stderr
+
+
 def test_status_reports_who_cannot_be_paged(c):
     c.wait_for_findings("There is no roster on edge ams1/e1", "The standby steps of site ams1 need a roster, but none is configured",
                         'Standby step 1 of site fra1 cannot page phoneless, because the contact "phone" is missing',
@@ -209,6 +220,14 @@ def test_the_answer_counts_after_the_reconnect(c):
              lambda: {i["title"] for i in c.incidents("g1") if i["state"] == "acknowledged"} == {"DiskFull", "Later"})
     c.first_page("Flood", "/pager/dba")
     assert not c.pages("DiskFull", "/pager/")
+
+
+def test_the_team_gets_one_notice_about_both_answers(c):
+    (notice,) = wait_for("the notice", PATIENCE_S, lambda: [
+        row for row in c.receiver.rows if row["body"].get("notification_reason") == "standby acknowledgement"])
+    summary = notice["body"]["commonAnnotations"]["summary"]
+    assert notice["path"] == "/mail/dba"
+    assert "DiskFull" in summary and "Later" in summary and "by ann" in summary and "Flood" not in summary
 
 
 def test_only_a_new_roster_replaces_the_stored_one(c):
