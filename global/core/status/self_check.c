@@ -18,6 +18,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/rosters/fixed_recipients.h"
 #include "global/core/rosters/rosters.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -126,6 +127,7 @@ static void check_users(const struct global *g, const struct stream *s,
         struct str user = STR_EMPTY;
         uint64_t step = 0;
 
+        fixed_recipient_check(node_config(g), s->site->name, it, f);
         if (JSON_GET(it, NULL, INTO("user", &user), INTO("step", &step)) == 0 &&
             !login_is_user(node_config(g), user))
             findings_add(f, CHECK_USERS, CHECK_WARNING,

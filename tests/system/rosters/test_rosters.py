@@ -10,16 +10,17 @@ from pathlib import Path
 
 import browser
 import pytest
-from cluster import Cluster, Link, Receiver, free_port_base, request, wait_for
+from cluster import USER, Cluster, Link, Receiver, free_port_base, request, wait_for
 from one_phone import PATIENCE_S, as_yaml
 
 FRA, AMS = ("fra1/e1", "fra1/e2"), "ams1/e1"
 PHONES = {"ann": "+4917155501001", "sub": "+4917155501002", "dana": "+4917155501003", "leaver": "+4917155501004", "dba": "+4917155501005"}
+EDITED_PHONE = "+4917155501099"
 HOUR_S, DAY_S = 3600, 86400
 STEPS = [
     {"notify": [{"schedule": "vacant", "receiver": "sms"}, {"roster_user": "phoneless", "receiver": "sms"}], "delay": "1h"},
     {"notify": [{"schedule": "site", "receiver": "sms"}, {"roster_user": "leaver", "receiver": "sms"}], "delay": "2s"},
-    {"notify": [{"roster_user": "dana", "receiver": "sms"}, {"receiver": "desk"}], "delay": "2s"},
+    {"notify": [{"roster_user": "dana", "receiver": "sms"}, {"receiver": "desk", "user": "dana"}], "delay": "2s"},
 ]
 
 
@@ -34,14 +35,16 @@ class Installation(Cluster):
                          "contacts": ["phone"]}]
         self.federation_extra = as_yaml(duty={"lease": "10s", "heartbeat": "1s"}, standby={"steps": STEPS}, receivers=[
             {"name": "sms", "digest": False, "webhook_configs": [{"url": "@RECEIVER@/sms/{{ .User.name }}/{{ .User.phone }}"}]},
-            {"name": "desk", "webhook_configs": [{"url": "@RECEIVER@/desk"}]}])
+            {"name": "desk", "webhook_configs": [{"url": "@RECEIVER@/desk/004917155501003"}]}])
         Path(self.path("clock")).write_bytes(struct.pack("l", 0))
 
     def global_yml(self):
         return as_yaml(
-            silent_after="1h", rosters=self.rosters,
+            cluster={"secret_file": "cluster.key"}, silent_after="1h", rosters=self.rosters,
+            editing={"users": True}, profiles={"contacts": ["phone"], "phone_prefixes": ["+49"]},
+            access={"accounts": [USER], "grants": [{"role": "admin", "team": "root", "users": [USER]}]},
             receivers=[{"name": name, "digest": False,
-                        "webhook_configs": [{"url": f"http://{self.address('receiver')}/{name}/{{{{ .User.name }}}}"}]}
+                        "webhook_configs": [{"url": f"http://{self.address('receiver')}/{name}/{{{{ .User.name }}}}/{{{{ .User.phone }}}}"}]}
                        for name in ("pager", "mail")],
             users=[{"name": name, "notify": [{"receiver": "pager"}, {"receiver": "mail", "urgency": "low"}],
                     "contacts": {"email": f"{name}@private.example"} | ({"phone": PHONES[name]} if name in PHONES else {})}
@@ -96,10 +99,10 @@ class Installation(Cluster):
         url = f"{self.url(edge)}/act/api/v1/incidents/{incident}/ack"
         wait_for("the acknowledgement", PATIENCE_S, lambda: request(url, {}, headers={"Tocsin-Key": key})[0] in (200, 202), every=1)
 
-    def wait_for_findings(self, *texts):
+    def wait_for_findings(self, *texts, without=None):
         def has_all():
             answer = self.tocsinctl("status", "-o", "json", check=False).stdout
-            return all(json.dumps(text)[1:-1] in answer for text in texts)
+            return all(json.dumps(text)[1:-1] in answer for text in texts) and not (without and without in answer)
         wait_for(str(texts), PATIENCE_S, has_all, every=1)
 
 
@@ -127,7 +130,7 @@ def test_a_removed_user_leaves_the_roster(c):
 
 @pytest.mark.parametrize(("old", "new", "message"), [
     ("vacant", "typo", '"typo" is not in this site\'s roster'),
-    ('{"receiver": "desk"}', '{"receiver": "desk", "schedule": "site"}', "standby.steps has no fixed recipient"),
+    ('"user": "dana"', '"schedule": "site"', "standby.steps has no fixed recipient"),
     ('"schedule": "site"', '"schedule": "site", "user": "ann"', "only one of user, schedule and roster_user"),
 ])
 def test_check_config_reports_wrong_steps(c, old, new, message):
@@ -140,6 +143,16 @@ def test_status_reports_who_cannot_be_paged(c):
     c.wait_for_findings("There is no roster on edge ams1/e1", "The standby steps of site ams1 need a roster, but none is configured",
                         'Standby step 1 of site fra1 cannot page phoneless, because the contact "phone" is missing',
                         "Standby step 2 of site fra1 names the user leaver")
+
+
+def test_status_reports_a_fixed_recipient_with_an_edited_contact(c):
+    status, body = c.ask("g1", "/api/v1/edits/user/dana/contacts.phone", {"value": EDITED_PHONE, "skip_confirmation": True}, "PUT")
+    assert status == 200, body
+    finding = "pages dana at a fixed address on standby"
+    c.wait_for_findings(f"Site fra1 {finding}", f"Site ams1 {finding}")
+    c.write("ams1-e1.yml", Path(c.path("ams1-e1.yml")).read_text().replace(PHONES["dana"][1:], EDITED_PHONE[1:]))
+    assert request(c.url(AMS) + "/-/reload", {})[0] == 200
+    c.wait_for_findings(f"Site fra1 {finding}", "There is no roster on edge ams1/e1", without=f"Site ams1 {finding}")
 
 
 def test_a_disconnected_edge_gets_an_override_from_its_peer(c):
@@ -158,7 +171,7 @@ def test_restarted_edges_show_the_stored_roster_during_an_outage(c):
         c.wait_ready(edge, PATIENCE_S)
     shown = " ".join(c.tocsinctl("standby", "show", "--alertmanager.url", c.url(FRA[1])).stdout.split())
     for text in ("Roster: current, updated ", "1 vacant - sms skipped because no one is on call", "2 site sub sms immediately",
-                 "3 - - desk after 2s"):
+                 "3 - dana desk after 2s"):
         assert text in shown
 
 
@@ -175,13 +188,13 @@ def test_the_status_view_shows_whom_standby_would_page(c):
 def test_the_substitute_is_paged_first(c):
     c.fire(FRA, "DiskFull")
     assert c.first_page("DiskFull")["path"] == sms("sub")
-    c.first_page("DiskFull", sms("dana"))
+    c.first_page("DiskFull", f"/sms/dana/{EDITED_PHONE}")
     assert not c.pages("DiskFull", sms("ann"))
 
 
 def test_an_edge_without_a_roster_skips_to_the_fixed_recipient(c):
     c.fire([AMS], "PowerLoss")
-    assert c.first_page("PowerLoss")["path"] == "/desk"
+    assert c.first_page("PowerLoss")["path"].startswith("/desk/")
 
 
 def test_a_shift_change_pages_the_successor(c):
@@ -226,7 +239,7 @@ def test_the_team_gets_one_notice_about_both_answers(c):
     (notice,) = wait_for("the notice", PATIENCE_S, lambda: [
         row for row in c.receiver.rows if row["body"].get("notification_reason") == "standby acknowledgement"])
     summary = notice["body"]["commonAnnotations"]["summary"]
-    assert notice["path"] == "/mail/dba"
+    assert notice["path"].startswith("/mail/dba/")
     assert "DiskFull" in summary and "Later" in summary and "by ann" in summary and "Flood" not in summary
 
 
@@ -246,7 +259,7 @@ def test_contacts_stay_private(c):
     for edge in (*FRA, AMS):
         for path in ("/metrics", "/api/v1/standby", "/api/v1/incidents", "/api/v2/status", "/api/tocsin/v1/history"):
             public.append(str(request(c.url(edge) + path)[1]))
-    assert not [phone for phone in PHONES.values() if phone[1:] in "".join(public)]
+    assert not [phone for phone in (*PHONES.values(), EDITED_PHONE) if phone[1:] in "".join(public)]
     c.stop()
     stored = {site: b"".join(path.read_bytes() for path in Path(c.folder).glob(f"data-{site}-*/*") if path.is_file()) for site in c.sites}
     assert [user for user, phone in PHONES.items() if phone.encode() in stored["ams1"]] == ["dba"]

@@ -5,14 +5,13 @@
 
 #define CONFIG(primary) \
     RECEIVERS \
-        "- {name: slack, slack_configs: [{api_url: 'http://slack/'}]}\n" \
-        "users:\n" \
-        "- {name: ann, notify: [{receiver: pager}, {receiver: chat, urgency: low}]}\n" \
-        "- {name: bob, notify: [{receiver: lead}]}\n" \
-        "- {name: uli, notify: [{receiver: lead}]}\n" \
-        "teams: [{name: root, members: [bob], escalation_policy: p, roles: {primary: " primary \
-        "}}]\n" \
-        "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: 1h}]}]\n"
+    "- {name: slack, slack_configs: [{api_url: 'http://slack/'}]}\n" \
+    "users:\n" \
+    "- {name: ann, notify: [{receiver: pager}, {receiver: chat, urgency: low}]}\n" \
+    "- {name: bob, notify: [{receiver: lead}]}\n" \
+    "- {name: uli, notify: [{receiver: lead}]}\n" \
+    "teams: [{name: root, members: [bob], escalation_policy: p, roles: {primary: " primary "}}]\n" \
+    "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: 1h}]}]\n"
 
 static void report_ack(struct world *w, const char *user)
 {
