@@ -19,8 +19,6 @@
 
 #define KEY_N 32 /* Length of a key in hex digits (128 bits). */
 #define MONTHS_BACK 1
-/* Includes the current month, so a feed covers at least about 60 days ahead. */
-#define MONTHS_AHEAD 3
 /* How far the last shift may extend past the end of the feed's time range. */
 #define SHIFT_MS_MAX (31 * MS_PER_DAY)
 #define EVENTS_MAX 1000
@@ -246,7 +244,7 @@ static struct str write_calendar(const struct global *g, struct subject subject,
     struct writer w = {.g = g,
                        .only = subject.person,
                        .from_ms = month_start_ms(node_now(g).wall_ms, -MONTHS_BACK),
-                       .until_ms = month_start_ms(node_now(g).wall_ms, MONTHS_AHEAD),
+                       .until_ms = month_start_ms(node_now(g).wall_ms + SHIFT_LOOKAHEAD_MS, 1),
                        .arena = a,
                        .b = BUF_EMPTY};
     struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name;

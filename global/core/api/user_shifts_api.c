@@ -40,7 +40,7 @@ static void add_schedule(const struct global *g, const struct schedule *s, const
     for (size_t n = 0; n <= UPCOMING_MAX && user_shift_seek(&v, p, true, &search); n++) {
         struct user_shift shift = {s, search.at_wall_ms, TIME_NEVER};
 
-        if (user_shift_seek(&v, p, false, &search))
+        if (user_shift_seek_end(&v, p, &search))
             shift.until_wall_ms = search.at_wall_ms;
         else /* Even without lookups left, the search has covered the start of this shift. */
             search.at_wall_ms = max_i64(search.at_wall_ms, shift.from_wall_ms + 1);

@@ -53,6 +53,17 @@ bool user_shift_seek(const struct schedule_view *v, const struct person *p, bool
     return false;
 }
 
+bool user_shift_seek_end(const struct schedule_view *v, const struct person *p,
+                         struct shift_search *search)
+{
+    bool found;
+
+    search->end_wall_ms += TURN_MS_MAX;
+    found = user_shift_seek(v, p, false, search);
+    search->end_wall_ms -= TURN_MS_MAX;
+    return found;
+}
+
 bool user_shift_resumes(const struct schedule_view *v, const struct person *p, int64_t wall_ms)
 {
     struct shift_search search = {wall_ms - SHIFT_BREAK_MS, wall_ms, SIZE_MAX};

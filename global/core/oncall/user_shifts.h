@@ -8,7 +8,7 @@
 /* A shift that follows a shorter break resumes the previous shift, as the days of an office-hours
  * layer do. The value is below 23 hours so that a day off counts even when the clocks change. */
 #define SHIFT_BREAK_MS (20 * MS_PER_H)
-/* How far ahead to search for shifts and their ends. */
+/* How far ahead to search for the starts of shifts. */
 #define SHIFT_LOOKAHEAD_MS (90 * MS_PER_DAY)
 
 struct schedule_view { /* Everything that is needed to look up a schedule. */
@@ -34,5 +34,9 @@ struct shift schedule_view_at(const struct schedule_view *v, int64_t wall_ms);
  * false. Returns false if the search reaches its end or runs out of lookups first. */
 bool user_shift_seek(const struct schedule_view *v, const struct person *p, bool on_call,
                      struct shift_search *search);
+/* Works like user_shift_seek for the end of the user's shift, but also looks beyond the end of the
+ * search, as far as the longest possible turn. */
+bool user_shift_seek_end(const struct schedule_view *v, const struct person *p,
+                         struct shift_search *search);
 /* Returns whether the user went off call less than SHIFT_BREAK_MS before `wall_ms`. */
 bool user_shift_resumes(const struct schedule_view *v, const struct person *p, int64_t wall_ms);

@@ -93,7 +93,7 @@ static void a_calendar_requires_its_secret_url(void **state)
     world_clear(&w);
 }
 
-static void a_calendar_lists_two_months_of_shifts_and_overrides(void **state)
+static void a_calendar_lists_at_least_90_days_of_shifts_and_overrides(void **state)
 {
     const char *body, *again;
     struct world w;
@@ -102,11 +102,11 @@ static void a_calendar_lists_two_months_of_shifts_and_overrides(void **state)
     world_init_config(&w, "g1", PEOPLE WEEK(""));
     body = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
     assert_int_equal(strncmp(body, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n", 30), 0);
-    /* The feed has the whole current shift and every shift that starts before February. */
+    /* The feed has the whole current shift and every shift that starts before March. */
     assert_contains(body, "DTSTART:20231113T090000Z\r\nDTEND:20231120T090000Z\r\nSUMMARY:bob "
                           "(week)\r\n");
-    assert_contains(body, "DTSTART:20240129T090000Z\r\nDTEND:20240205T090000Z\r\n");
-    assert_int_equal(count_of(body, "BEGIN:VEVENT"), 12);
+    assert_contains(body, "DTSTART:20240226T090000Z\r\nDTEND:20240304T090000Z\r\n");
+    assert_int_equal(count_of(body, "BEGIN:VEVENT"), 16);
     advance(&w, 3 * MS_PER_H);
     again = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
     assert_string_equal(again, body);
@@ -117,7 +117,7 @@ static void a_calendar_lists_two_months_of_shifts_and_overrides(void **state)
                       "stand in the living room\"}"),
                   200, "joe");
     body = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
-    assert_int_equal(count_of(body, "BEGIN:VEVENT"), 14);
+    assert_int_equal(count_of(body, "BEGIN:VEVENT"), 18);
     assert_contains(body, "SEQUENCE:1\r\nDTSTART:20231121T000000Z\r\nDTEND:20231122T000000Z\r\n"
                           "SUMMARY:joe (week)\r\n"
                           "DESCRIPTION:Covering for ann: moving\\; boxes\\, a van\\nand all of the "
@@ -214,7 +214,7 @@ static void a_users_calendar_has_the_shifts_of_all_schedules(void **state)
     (void)state;
     world_init_config(&w, "g1", PEOPLE WEEK(""));
     body = fetch(&w, calendar_query(&w, "/api/v1/users/bob/calendar"))->body;
-    assert_int_equal(count_of(body, "SUMMARY:On call: week\r\n"), 6);
+    assert_int_equal(count_of(body, "SUMMARY:On call: week\r\n"), 8);
     assert_int_equal(count_of(body, "SUMMARY:On call: always\r\n"), 1);
     body = fetch(&w, calendar_query(&w, "/api/v1/users/joe/calendar"))->body;
     assert_int_equal(count_of(body, "BEGIN:VEVENT"), 0);
@@ -274,7 +274,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_calendar_requires_its_secret_url),
-        cmocka_unit_test(a_calendar_lists_two_months_of_shifts_and_overrides),
+        cmocka_unit_test(a_calendar_lists_at_least_90_days_of_shifts_and_overrides),
         cmocka_unit_test(a_shared_shift_has_an_event_for_each_person),
         cmocka_unit_test(an_override_is_kept_while_the_calendar_shows_it),
         cmocka_unit_test(a_shift_gets_a_new_uid_when_its_user_changes),

@@ -54,6 +54,20 @@ static void shifts_of_all_schedules_are_sorted_and_merged(void **state)
     world_clear(&w);
 }
 
+static void a_shift_that_crosses_the_horizon_has_its_end(void **state)
+{
+    struct world w;
+    uint64_t r;
+
+    (void)state;
+    world_init_config(&w, "g1", PLAIN SCHEDULE("a", "bob, alice", "1w"));
+    r = get(&w, "");
+    assert_answer(&w, r, 200,
+                  "\"from\":\"2024-02-12T00:00:00Z\",\"until\":\"2024-02-19T00:00:00Z\","
+                  "\"current\":false}],\"complete_until\":\"2024-02-12T22:13:20");
+    world_clear(&w);
+}
+
 static void a_swap_gives_shifts_to_a_user_outside_the_schedule(void **state)
 {
     struct world w;
@@ -100,6 +114,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(shifts_of_all_schedules_are_sorted_and_merged),
+        cmocka_unit_test(a_shift_that_crosses_the_horizon_has_its_end),
         cmocka_unit_test(a_swap_gives_shifts_to_a_user_outside_the_schedule),
         cmocka_unit_test(a_user_in_a_role_or_a_step_is_always_on_call),
         cmocka_unit_test(the_lookup_limit_never_hides_a_current_shift),
