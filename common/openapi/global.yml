@@ -739,6 +739,7 @@ paths:
                 properties:
                   v: *v
                   absence: *absence
+                  handoff: {<<: *time, description: "The end of the user's shift, if the absence ends less than a day before it."}
                   overrides: {type: array, items: {type: object, properties: {<<: *group_member, denied: *text, candidates: *texts}}}
         400: *error
         404: *error

@@ -2,12 +2,12 @@
 import { now } from "./clock.js";
 import { callApi, element } from "./page.js";
 import { previewWarnings, warningBanners } from "./schedule_groups.js";
-import { DAY_MS, isoText, myZone, spanText, toInstant, toLocal } from "./schedule_period.js";
+import { DAY_MS, isoText, myZone, spanText, timeText, toInstant, toLocal } from "./schedule_period.js";
 import { KEEP_OPEN, banner, button, dialog, field, select, sentence } from "./ui.js";
 
 /**
  * @typedef {import("./schedule_groups.js").Part & {candidates: string[], denied: string}} Suggestion
- * @typedef {{absence: import("./schedule_groups.js").Absence, overrides: Suggestion[]}} Plan
+ * @typedef {{absence: import("./schedule_groups.js").Absence, overrides: Suggestion[], handoff?: string}} Plan
  */
 
 const LENGTHS = Object.entries({ "1 day": 1, "1 week": 7, "2 weeks": 14 });
@@ -43,6 +43,8 @@ export function openAway(me) {
   const last = input("last-day", { type: "date", required: "", min: today, value: dayText(Date.parse(today) + 6 * DAY_MS) });
   const shifts = element("div", { id: "away-shifts" });
   const warnings = element("div", { id: "warnings" });
+  const untilHandoff = input("until-handoff", { type: "checkbox", checked: "" }), handoffText = element("span", {});
+  const handoffChoice = element("label", { class: "choice", hidden: "" }, untilHandoff, handoffText);
   /** @type {Plan | undefined} */
   let plan;
   /** @type {string[] | undefined} The warnings about the current selection, once they are shown. */
@@ -58,11 +60,14 @@ export function openAway(me) {
     warnings.replaceChildren(...warningBanners(found ?? []));
     box.querySelector("#dialog-submit")?.replaceChildren(found?.length ? "Save anyway" : "Save");
   };
-  const loadPlan = () => {
+  const loadPlan = async () => {
     const [from, until] = [Date.parse(first.value), Date.parse(last.value) + DAY_MS];
     if (!(from < until)) throw new Error("Select a last day that is not before the first day");
-    return callApi(`api/v1/substitutes?${new URLSearchParams({ user: user.value.trim(),
-      from: new Date(toInstant(from, zone)).toISOString(), until: new Date(toInstant(until, zone)).toISOString() })}`);
+    /** @type {(end: string) => Promise<Plan>} */
+    const suggest = end => callApi(`api/v1/substitutes?${new URLSearchParams({ user: user.value.trim(),
+      from: new Date(toInstant(from, zone)).toISOString(), until: end })}`);
+    const wholeDays = await suggest(new Date(toInstant(until, zone)).toISOString()), { handoff } = wholeDays;
+    return handoff && untilHandoff.checked ? { ...await suggest(handoff), handoff } : wholeDays;
   };
   /** @param {boolean} periodChanged */
   const update = async periodChanged => {
@@ -76,6 +81,8 @@ export function openAway(me) {
         const loaded = await loadPlan();
         if (own !== updates) return;
         plan = loaded;
+        handoffChoice.hidden = !loaded.handoff;
+        if (loaded.handoff) handoffText.textContent = `Stay away until the handoff on ${timeText(Date.parse(loaded.handoff), zone)}`;
         shifts.replaceChildren(...(loaded.overrides.length
           ? [element("h2", {}, "Shifts and substitutes"), ...loaded.overrides.map((shift, n) => shiftLine(shift, n, () => update(false)))]
           : [banner("info", `${loaded.absence.user} has no shifts in this period. Save the absence anyway, so that they are not suggested as a substitute.`)]));
@@ -103,13 +110,14 @@ export function openAway(me) {
     element("div", { class: "fields" }, field("First day", first), field("Last day", last)),
     element("div", { class: "away-lengths", role: "group", "aria-label": "Length" },
       ...LENGTHS.map(([text, n]) => button(text, () => setLength(n), { attributes: { id: `days-${n}` } }))),
-    shifts, element("div", { class: "fields" }, field("Who is away", user), field("Comment (optional)", comment)),
+    handoffChoice, shifts, element("div", { class: "fields" }, field("Who is away", user), field("Comment (optional)", comment)),
     element("small", {}, `Days start at midnight in ${zone}.`), warnings], { text: "Save", run: save });
   first.addEventListener("change", () => setLength(days));
   last.addEventListener("change", () => {
     days = Math.max((Date.parse(last.value) - Date.parse(first.value)) / DAY_MS + 1, 1) || days;
     update(true);
   });
+  untilHandoff.addEventListener("change", () => update(true));
   user.addEventListener("change", () => update(true));
   box.addEventListener("close", () => document.getElementById("away")?.focus({ preventScroll: true }));
   update(true);

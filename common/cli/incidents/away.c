@@ -157,6 +157,11 @@ static int complete_plan(const struct cli_args *a, const struct cli_http *http,
     if (!http->json)
         objects_print_table(shifts, columns, ARRAY_SIZE(columns), "no shifts in this period");
     (void)fflush(stdout);
+    if (!http->json && am_text_of(plan, "handoff").n > 0)
+        table_print_line(stdout,
+                         "The absence ends shortly before a handoff. To hand over the whole shift, "
+                         "use --until " STR_FMT,
+                         STR_ARG(am_text_of(plan, "handoff")));
     covered = json_object_new_array();
     JSON_EACH (shifts, it) {
         if (am_text_of(it.o, "user").n > 0)

@@ -697,6 +697,7 @@ void substitutes_list(struct global *g, const struct engine_request *r, struct o
     }
     w = response_begin(out);
     put_absence(w, &absence);
+    json_put_finite_time(w, "handoff", draft_handoff_after(d, shifts, n));
     json_key_array(w, "overrides");
     for (size_t i = 0; i < n; i++)
         put_suggestion(d, g, r, w, &shifts[i], out_arena(out));

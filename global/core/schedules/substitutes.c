@@ -12,6 +12,9 @@
 /* Limits the schedule lookups of one request, so that it does not delay pages. */
 #define LOOKUPS_MAX 20000
 #define WARNINGS_MAX 20
+#define REST_MS (14 * MS_PER_DAY) /* A longer break does not make a substitute more rested. */
+/* An absence can be extended to a handoff that comes less than this long after its end. */
+#define HANDOFF_NEAR_MS MS_PER_DAY
 
 struct draft_schedule {
     struct schedule_view before, after;
@@ -26,6 +29,7 @@ struct draft {
     struct draft_schedule **schedules; /* By schedule index. NULL until it is first needed. */
     const struct override *added[OVERRIDE_GROUP_MAX];
     size_t added_n, lookups;
+    size_t rest_lookups; /* A separate limit, so that the search for rest hides no warning. */
     struct absences absences;
     struct str warnings[WARNINGS_MAX];
     size_t warnings_n;
@@ -88,7 +92,7 @@ struct draft *draft_new(const struct global *g, struct arena *a)
 {
     struct draft *d = ARENA_NEW(a, struct draft);
 
-    *d = (struct draft){.g = g, .arena = a, .lookups = LOOKUPS_MAX};
+    *d = (struct draft){.g = g, .arena = a, .lookups = LOOKUPS_MAX, .rest_lookups = LOOKUPS_MAX};
     d->schedules = ARENA_ARRAY(a, struct draft_schedule *, node_config(g)->schedules_n);
     d->absences = absences_select(overrides_all(g), node_now(g).wall_ms, a);
     return d;
@@ -318,6 +322,23 @@ bool draft_find_shifts(struct draft *d, const struct override *absence, struct o
     return n <= OVERRIDE_GROUP_MAX && d->lookups > 0;
 }
 
+int64_t draft_handoff_after(struct draft *d, const struct override *shifts, size_t n)
+{
+    int64_t latest_wall_ms = 0;
+
+    for (const struct override *o = shifts; o < shifts + n; o++) {
+        struct shift_search search = {o->ends_wall_ms, o->ends_wall_ms + HANDOFF_NEAR_MS,
+                                      d->lookups};
+        bool ends = user_shift_seek(&schedule_of(d, o)->before, user_named(d, o->instead_of), false,
+                                    &search);
+
+        if (ends && search.at_wall_ms > o->away_until_wall_ms)
+            latest_wall_ms = max_i64(latest_wall_ms, search.at_wall_ms);
+        d->lookups = search.lookups;
+    }
+    return latest_wall_ms > 0 ? latest_wall_ms : TIME_NEVER;
+}
+
 void draft_check_absence(struct draft *d, const struct override *absence)
 {
     const struct global_config *c = node_config(d->g);
@@ -389,22 +410,81 @@ struct candidates draft_candidates(struct draft *d, const struct override *shift
     return ret;
 }
 
+/* ---- Choosing a substitute ---- */
+
+struct suitability {
+    bool has_problem;
+    /* The breaks between the shift and the user's other shifts, up to REST_MS. */
+    int64_t rest_before_ms, rest_after_ms;
+    size_t shifts; /* The number of shifts that the draft already gives to the user. */
+};
+
+static void limit_rest(struct draft *d, const struct schedule_view *v, const struct override *shift,
+                       struct suitability *s)
+{
+    const struct person *p = user_named(d, shift->user);
+    int64_t from = shift->starts_wall_ms, until = shift->ends_wall_ms;
+    struct shift_search search = {from - s->rest_before_ms, from, d->rest_lookups};
+
+    while (user_shift_seek(v, p, true, &search)) {
+        (void)user_shift_seek(v, p, false, &search);
+        s->rest_before_ms = from - search.at_wall_ms;
+    }
+    search = (struct shift_search){until, until + s->rest_after_ms, search.lookups};
+    if (user_shift_seek(v, p, true, &search))
+        s->rest_after_ms = search.at_wall_ms - until;
+    d->rest_lookups = search.lookups;
+}
+
+/* Rates the user of the shift, considering all schedules of the policies that page it. */
+static struct suitability suitability_of(struct draft *d, const struct override *shift)
+{
+    struct suitability s = {.rest_before_ms = REST_MS, .rest_after_ms = REST_MS};
+    const struct draft_schedule *own = schedule_of(d, shift);
+
+    for (size_t i = 0; i < d->added_n; i++)
+        s.shifts += strcmp(d->added[i]->user, shift->user) == 0;
+    draft_add(d, shift);
+    s.has_problem = first_problem(d, shift).n > 0;
+    remove_last(d);
+    limit_rest(d, &own->after, shift, &s);
+    VEC_EACH (&own->other_steps, const struct step_target, other) {
+        if (other->schedule != NULL && d->rest_lookups > 0)
+            limit_rest(d, &load(d, other->schedule)->after, shift, &s);
+    }
+    if (d->rest_lookups == 0) /* The search is incomplete, so it must not favor this user. */
+        s.rest_before_ms = s.rest_after_ms = 0;
+    return s;
+}
+
+static bool is_more_suitable(struct suitability a, struct suitability b)
+{
+    int a_adjacent = (a.rest_before_ms < SHIFT_BREAK_MS) + (a.rest_after_ms < SHIFT_BREAK_MS);
+    int b_adjacent = (b.rest_before_ms < SHIFT_BREAK_MS) + (b.rest_after_ms < SHIFT_BREAK_MS);
+
+    if (a.has_problem != b.has_problem)
+        return b.has_problem;
+    if (a_adjacent != b_adjacent)
+        return a_adjacent < b_adjacent;
+    if (a.shifts != b.shifts)
+        return a.shifts < b.shifts;
+    return min_i64(a.rest_before_ms, a.rest_after_ms) > min_i64(b.rest_before_ms, b.rest_after_ms);
+}
+
 void draft_suggest(struct draft *d, struct override *shift, const struct candidates *c)
 {
+    struct suitability highest = {0};
     struct str best = STR_EMPTY;
-    size_t lowest = SIZE_MAX;
 
-    for (size_t i = 0; i < c->in_rotation && lowest > 0; i++) {
-        size_t rank = 0;
+    for (size_t i = 0; i < c->in_rotation; i++) {
+        struct suitability s;
 
         str_copy(shift->user, sizeof(shift->user), c->v[i]->user.name);
-        for (size_t k = 0; k < d->added_n; k++)
-            rank += strcmp(d->added[k]->user, shift->user) == 0;
-        draft_add(d, shift);
-        rank += first_problem(d, shift).n > 0 ? OVERRIDE_GROUP_MAX : 0;
-        remove_last(d);
-        best = rank < lowest ? c->v[i]->user.name : best;
-        lowest = rank < lowest ? rank : lowest;
+        s = suitability_of(d, shift);
+        if (best.n == 0 || is_more_suitable(s, highest)) {
+            best = c->v[i]->user.name;
+            highest = s;
+        }
     }
     str_copy(shift->user, sizeof(shift->user), best);
     if (best.n > 0)

@@ -36,9 +36,13 @@ void draft_put_warnings(const struct draft *d, struct json_writer *w);
  * the list is incomplete. */
 bool draft_find_shifts(struct draft *d, const struct override *absence, struct override **ret,
                        size_t *ret_n);
+/* Takes the result of draft_find_shifts. If the user would return for less than a day of a shift,
+ * returns the end of that shift, and otherwise TIME_NEVER. */
+int64_t draft_handoff_after(struct draft *d, const struct override *shifts, size_t n);
 /* Returns the other users in the shift's schedule, followed by the members of its teams. Users who
  * are away during the shift are left out. */
 struct candidates draft_candidates(struct draft *d, const struct override *shift);
 /* Sets the shift's user and adds it to the draft, unless everyone in the rotation is away. It
- * prefers a user who causes no warning, and then the user with the fewest shifts in the draft. */
+ * prefers a user who causes no warning, then one without an adjacent shift, then one with the
+ * fewest shifts in the draft, and then the most rested one. */
 void draft_suggest(struct draft *d, struct override *shift, const struct candidates *c);

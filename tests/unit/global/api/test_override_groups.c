@@ -87,6 +87,27 @@ static void suggestions_avoid_the_other_step_and_people_who_are_away(void **stat
     world_clear(&w);
 }
 
+static void a_holiday_gets_the_handoff_time_and_a_rested_substitute(void **state)
+{
+    struct world w;
+    uint64_t r;
+
+    (void)state;
+    world_init_config(&w, "g1",
+                      "receivers: [{name: r, webhook_configs: [{url: 'http://r/'}]}]\n"
+                      "escalation_policies: [{name: p, steps: [{notify: [{schedule: s}]}]}]\n"
+                      "teams: [{name: root, escalation_policy: p}]\n"
+                      "schedules: [{name: s, time_zone: UTC, layers: [{users: [bob, alice, cleo, "
+                      "dan], start: '2023-11-13 09:00'}]}]\n"
+                      "users:\n" USER("alice") USER("bob") USER("cleo") USER("dan"));
+    r = web(&w, "GET", "/api/v1/substitutes", "from=2023-11-20&until=2023-11-27", "");
+    assert_answer(&w, r, 200, "\"handoff\":\"2023-11-27T09:00:00");
+    assert_answer(&w, r, 200, "\"schedule\":\"s\",\"user\":\"dan\"");
+    r = web(&w, "GET", "/api/v1/substitutes", "from=2023-11-20&until=2023-11-23", "");
+    assert_lacks(world_answer(&w, r)->body, "handoff");
+    world_clear(&w);
+}
+
 static void a_shift_or_a_step_that_still_pages_the_absent_user_is_a_warning(void **state)
 {
     struct world w;
@@ -326,6 +347,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(suggestions_avoid_the_other_step_and_people_who_are_away),
+        cmocka_unit_test(a_holiday_gets_the_handoff_time_and_a_rested_substitute),
         cmocka_unit_test(a_shift_or_a_step_that_still_pages_the_absent_user_is_a_warning),
         cmocka_unit_test(a_swap_that_puts_one_person_in_two_steps_is_a_warning),
         cmocka_unit_test(a_group_is_saved_completely_or_not_at_all),
