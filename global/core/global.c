@@ -57,6 +57,7 @@
 #include "global/core/node/state.h"
 #include "global/core/node/stored_versions.h"
 #include "global/core/oncall/reload_notices.h"
+#include "global/core/oncall/served_shifts.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/overlay/overlay.h"
 #include "global/core/paging/ack_links.h"
@@ -128,6 +129,8 @@ static bool restore_meta(struct global *g, const struct row_op *row)
         ok = shift_notices_restore(g, o);
     } else if (str_eq_c(row->key, ABSENCE_NOTICES_ROW)) {
         ok = absence_notices_restore(g, o);
+    } else if (str_starts(row->key, STR(SERVED_ROW_PREFIX))) {
+        ok = served_shifts_restore(g, row->key, o);
     } else if (str_starts(row->key, STR(PAGERDUTY_ROW_PREFIX))) {
         ok = pagerduty_lookup_restore(g, row->key, o);
     } else if (str_starts(row->key, STR(DELETED_STREAM_ROW_PREFIX))) {
@@ -244,6 +247,7 @@ static void on_schedules_changed(struct global *g)
 {
     oncall_gaps_rescan(g);
     rosters_invalidate(g);
+    served_shifts_recheck(g);
     shift_watch_recheck(g);
     shift_notices_recheck(g);
     absence_notices_recheck(g);
@@ -403,6 +407,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
     if (!g->context.awaits_edits) {
         if (!g->context.dry_run)
             wake = min_i64(wake, oncall_gaps_run(g, out));
+        wake = min_i64(wake, served_shifts_run(g, out));
         wake = min_i64(wake, shift_watch_run(g));
         wake = min_i64(wake, shift_notices_run(g, out));
         wake = min_i64(wake, absence_notices_run(g, out));
@@ -591,6 +596,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->edit_table = edit_table_new();
     m->edit_sync = edit_sync_new();
     m->overruled_notices = overruled_notices_new();
+    m->served_shifts = served_shifts_new();
     m->incidents = incidents_new();
     m->throttle = throttle_new();
     m->recovery_buffer = recovery_buffer_new();
@@ -687,6 +693,7 @@ static void free_modules(struct global *g)
     free(node_modules(g)->overruled_notices);
     edit_sync_free(g);
     edit_table_free(g);
+    served_shifts_free(g);
     global_cluster_free(g);
     mirror_kind_states_free(g);
     mirrors_free(g);

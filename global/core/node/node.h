@@ -82,6 +82,9 @@ struct node_modules {
     struct edit_sync *edit_sync;
     struct overruled_notices *overruled_notices;
 
+    /* oncall/ */
+    struct served_shifts *served_shifts;
+
     /* incident/ */
     struct incidents *incidents;
     struct throttle *throttle;

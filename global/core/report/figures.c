@@ -302,12 +302,10 @@ static void complete_people(struct report_rows *people, struct report_request *r
                             struct interval_zones zones)
 {
     const struct global_config *config = r->config;
-    const int64_t *on_call_ms = report_on_call_ms(r, zones);
+    struct on_call_times times = report_on_call_times(r, zones);
 
-    for (size_t n = 0; n < config->users_n; n++) {
-        if (on_call_ms[n] > 0)
-            row_named(people, config->users[n].user.name, STR_EMPTY)->on_call_ms = on_call_ms[n];
-    }
+    VEC_EACH (&times, const struct on_call_time, t)
+        row_named(people, t->user, STR_EMPTY)->on_call_ms = t->ms;
     VEC_EACH (people, struct report_row, row)
         row->time_zone = person_time_zone(config, global_config_find_user(config, row->name));
 }

@@ -214,8 +214,8 @@ void report_records_finish(struct report_records *r)
                 r->oldest_wall_ms);
     if (r->changed_wall_ms > q->since_wall_ms)
         add_gap(r, "configuration_changed",
-                STR("The configuration has changed since this time. On-call hours, time zones and "
-                    "the team tree are based on the current configuration."),
+                STR("The configuration has changed since this time. Time zones, the team tree and "
+                    "each team's list of schedules are based on the current configuration."),
                 0, r->changed_wall_ms);
     add_count(r, "not_summarized",
               "Incidents that are not counted because an earlier release recorded them, or because "

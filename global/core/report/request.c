@@ -144,6 +144,7 @@ int report_request_read(const struct global *g, struct str query, struct report_
     ret->overrides = overrides_all(g);
     ret->overrides.v =
         arena_copy(ret->arena, ret->overrides.v, ret->overrides.n * sizeof(struct override));
+    ret->served = served_shifts_copy(g, ret->since_wall_ms, ret->until_wall_ms, ret->arena);
     add_unreachable(g, ret);
     return 0;
 }

@@ -4,6 +4,7 @@
 
 #include "global/core/config/config.h"
 #include "global/core/oncall/overrides.h"
+#include "global/core/oncall/served_shifts.h"
 
 #define REPORT_PERIOD_DEFAULT_MS (7 * MS_PER_DAY)
 #define REPORT_PERIOD_DAYS_MAX 1830
@@ -23,6 +24,7 @@ struct report_request {
     struct str time_zone;
     struct str csv_table; /* Empty for JSON. */
     struct override_list overrides;
+    struct served_positions served;
     struct {
         struct report_gap *v;
         size_t n, cap;
