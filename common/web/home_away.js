@@ -1,5 +1,6 @@
 /* The form that hands over all of a user's shifts during an absence. */
 import { now } from "./clock.js";
+import { displayName } from "./names.js";
 import { callApi, element } from "./page.js";
 import { previewWarnings, warningBanners } from "./schedule_groups.js";
 import { DAY_MS, isoText, myZone, spanText, timeText, toInstant, toLocal } from "./schedule_period.js";
@@ -24,7 +25,7 @@ const dayText = local => isoText(local).slice(0, 10);
  */
 function shiftLine(shift, n, onChange) {
   const choice = select(`substitute-${n}`,
-    [...shift.candidates.map(name => /** @type {[string, string]} */ ([name, name])), ["", "No substitute"]], shift.user);
+    [...shift.candidates.map(name => /** @type {[string, string]} */ ([name, displayName(name)])), ["", "No substitute"]], shift.user);
   choice.disabled = !!shift.denied;
   choice.addEventListener("change", () => {
     shift.user = choice.value;

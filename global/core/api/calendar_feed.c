@@ -7,6 +7,7 @@
 #include "common/core/api/response.h"
 #include "common/core/template/gotime.h"
 #include "global/core/config/config.h"
+#include "global/core/config/display_name.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
@@ -158,8 +159,8 @@ static void add_event(struct writer *w, const struct schedule *s, int64_t from_m
     ics_add_time(&w->b, "DTEND", shift->until_wall_ms);
     ics_add_text(&w->b, "SUMMARY",
                  w->only != NULL ? arena_fmt(w->arena, "On call: " STR_FMT, STR_ARG(s->name))
-                                 : arena_fmt(w->arena, STR_FMT " (" STR_FMT ")", STR_ARG(who),
-                                             STR_ARG(s->name)));
+                                 : arena_fmt(w->arena, STR_FMT " (" STR_FMT ")",
+                                             STR_ARG(person_display_name(p)), STR_ARG(s->name)));
     if (changes.by != NULL && replaced.n > 0)
         ics_add_text(&w->b, "DESCRIPTION",
                      arena_fmt(w->arena, "Covering for " STR_FMT "%s%s",
