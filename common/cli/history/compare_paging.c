@@ -1,119 +1,24 @@
-/* Implements "tocsinctl compare-paging", which lists the alerts that reached only the old pager or
- * only the global tier. */
-#include "common/base/json/json.h"
-#include "common/base/map.h"
+/* Implements "tocsinctl compare-paging", which shows where tocsin pages differently from the old
+ * pager. */
+#include "common/base/hash.h"
 #include "common/base/text/search.h"
-#include "common/base/vec.h"
-#include "common/cli/history/history.h"
-#include "common/cli/history/history_merge.h"
+#include "common/cli/history/compare.h"
+#include "common/cli/history/history_nodes.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
+#include "common/core/route/route.h"
 
-/* An alert that returns within this time is compared as one firing, because neither a receiver nor
- * the global tier is notified of every short gap. It is the default of group_interval. */
-#define GAP_MS (5 * MS_PER_MIN)
 #define EXIT_DIFFERENT 2
 
-struct firing {
-    uint64_t fp;
-    int64_t began_ms, ended_ms; /* ended_ms is 0 while the alert is firing. */
-    struct str receiver;        /* The first integration of the old pager that was notified. */
-    bool forwarded;             /* A global node received the alert while it was not suppressed. */
-    bool suppressed;            /* A global node received the alert while it was suppressed. */
-    bool failed;                /* A notification to the old pager failed. */
-    UT_hash_handle hh;
-};
+/* ---- Alerts in only one system ---- */
 
-struct comparison {
-    const struct history_events *events;
-    const char **receivers;
-    size_t receivers_n;
-    struct firing *latest; /* The latest firing of each alert. */
-    struct firing **v;     /* Oldest first. */
-    size_t n, cap;
-    size_t both, only_old, only_forwarded;
-};
-
-/* ---- Comparing ---- */
-
-/* `to` has the form RECEIVER/INTEGRATION[INDEX], and a receiver's name may contain a slash. */
-static bool is_old_pager(const struct comparison *c, struct str to)
+static enum compared_outcome only_in(bool old_pager)
 {
-    size_t slash = to.n;
-
-    while (slash > 0 && to.p[slash - 1] != '/')
-        slash--;
-    for (size_t i = 0; i < c->receivers_n && slash > 0; i++) {
-        if (str_eq_c(str_sub(to, 0, slash - 1), c->receivers[i]))
-            return true;
-    }
-    to = str_sub(to, slash, to.n);
-    return c->receivers_n == 0 &&
-           (str_starts(to, STR("pagerduty[")) || str_starts(to, STR("opsgenie[")));
+    return old_pager ? COMPARED_ONLY_OLD : COMPARED_ONLY_FORWARDED;
 }
 
-static void begin_firing(struct comparison *c, struct firing *previous, uint64_t fp, int64_t at_ms)
-{
-    struct firing *f;
-
-    if (previous != NULL && (previous->ended_ms == 0 || at_ms - previous->ended_ms < GAP_MS)) {
-        previous->ended_ms = 0;
-        return;
-    }
-    if (previous != NULL)
-        HASH_DELETE(hh, c->latest, previous);
-    f = ARENA_NEW(c->events->arena, struct firing);
-    *f = (struct firing){.fp = fp, .began_ms = at_ms};
-    HASH_ADD(hh, c->latest, fp, sizeof(f->fp), f);
-    *VEC_PUSH(c) = f;
-}
-
-/* An alert that began before the period has no firing, because its first notification and its
- * forwarding may be missing from the events. */
-static void apply(struct comparison *c, const struct history_event *ev, size_t i)
-{
-    struct firing *f;
-
-    HASH_FIND(hh, c->latest, &ev->alerts[i], sizeof(ev->alerts[i]), f);
-    if (ev->kind == HISTORY_FIRES)
-        begin_firing(c, f, ev->alerts[i], ev->at_ms);
-    else if (f == NULL)
-        return;
-    else if (ev->kind == HISTORY_ENDED)
-        f->ended_ms = ev->at_ms;
-    else if (ev->kind == HISTORY_FORWARDED && i < ev->alerts_n - ev->suppressed_n)
-        f->forwarded = true;
-    else if (ev->kind == HISTORY_FORWARDED)
-        f->suppressed = true;
-    else if (ev->kind == HISTORY_NOT_NOTIFIED)
-        f->failed = f->failed || is_old_pager(c, ev->to);
-    else if ((ev->kind == HISTORY_NOTIFIED || ev->kind == HISTORY_NOTIFIED_BY_PEER) &&
-             f->receiver.n == 0 && is_old_pager(c, ev->to))
-        f->receiver = ev->to;
-}
-
-/* Returns whether the firing reached only the old pager, or else only the global tier. */
-static bool reached_only(const struct firing *f, bool old_pager)
-{
-    return (f->receiver.n > 0) == old_pager && f->forwarded != old_pager;
-}
-
-static void compare(struct comparison *c)
-{
-    VEC_EACH (c->events, const struct history_event, ev) {
-        for (size_t i = 0; i < ev->alerts_n && !ev->page; i++)
-            apply(c, ev, i);
-    }
-    for (size_t i = 0; i < c->n; i++) {
-        c->both += c->v[i]->receiver.n > 0 && c->v[i]->forwarded;
-        c->only_old += reached_only(c->v[i], true);
-        c->only_forwarded += reached_only(c->v[i], false);
-    }
-}
-
-/* ---- Output ---- */
-
-static const char *detail(const struct firing *f)
+static const char *detail(const struct compared_firing *f)
 {
     if (f->receiver.n > 0)
         return f->suppressed ? "forwarded, but suppressed" : "not forwarded";
@@ -125,7 +30,7 @@ static const char *detail(const struct firing *f)
 static void print_list(const struct comparison *c, bool old_pager, size_t limit)
 {
     static const char *const columns[] = {"Started", "Alert", "Detail"};
-    size_t total = old_pager ? c->only_old : c->only_forwarded, shown = 0;
+    size_t total = c->counts[only_in(old_pager)], shown = 0;
     struct buf alert CLEARED = BUF_EMPTY;
     struct table t;
 
@@ -135,9 +40,9 @@ static void print_list(const struct comparison *c, bool old_pager, size_t limit)
                                : "Forwarded only to the global tier, so tocsin would also page:");
     table_init(&t, columns, ARRAY_SIZE(columns));
     for (size_t i = c->n; i > 0 && shown < limit; i--) {
-        const struct firing *f = c->v[i - 1];
+        const struct compared_firing *f = c->v[i - 1];
 
-        if (!reached_only(f, old_pager))
+        if (f->outcome != only_in(old_pager))
             continue;
         buf_reset(&alert);
         history_events_add_alert(c->events, f->fp, &alert);
@@ -157,9 +62,9 @@ static void write_list(const struct comparison *c, bool old_pager, size_t limit,
 {
     json_key_array(w, old_pager ? "only_old_pager" : "only_forwarded");
     for (size_t i = c->n; i > 0 && limit > 0; i--) {
-        const struct firing *f = c->v[i - 1];
+        const struct compared_firing *f = c->v[i - 1];
 
-        if (!reached_only(f, old_pager))
+        if (f->outcome != only_in(old_pager))
             continue;
         JSON_OBJECT(w, KV_HEX("alert", f->fp), KV("at_ms", f->began_ms), KV("to", f->receiver),
                     KV("detail", detail(f)));
@@ -168,44 +73,263 @@ static void write_list(const struct comparison *c, bool old_pager, size_t limit,
     json_close_array(w);
 }
 
-static void print_json(const struct comparison *c, size_t limit)
+/* ---- Alerts that paged differently ---- */
+
+static const struct {
+    const char *name, *text, *advice;
+    bool has_rule;
+} kinds[DIFFERENCE_KINDS] = {
+    [DIFFERENCE_NOT_PAGED] = {"not_paged", "Forwarded, but tocsin has sent no page",
+                              "Run \"tocsinctl explain\" to see the reason."},
+    [DIFFERENCE_LESS_URGENT] =
+        {"less_urgent", "Urgent only in the old pager",
+         "Run \"tocsinctl simulate\" to find the rule that lowers the urgency."},
+    [DIFFERENCE_MORE_URGENT] =
+        {"more_urgent", "Low priority in the old pager, but urgent in tocsin",
+         "If this priority wakes no one today, add to the rules in global.yml:", true},
+    [DIFFERENCE_SEVERAL_PAGERS] =
+        {"several_pagers", "Sent to several pagers, but tocsin pages one team",
+         "Give these alerts a subteam whose first escalation step notifies "
+         "everyone who needs them."},
+    [DIFFERENCE_RECURRING] =
+        {"recurring",
+         "Sent to the old pager in each time window, but tocsin does not page again "
+         "after an acknowledgement",
+         "For a drill, put the times in the alerting rule, so that the alert "
+         "resolves in between."},
+    [DIFFERENCE_MERGED] =
+        {"merged", "Separate in the old pager, but added to another alert's incident in tocsin",
+         "To keep the grouping, add to the rules in global.yml:", true},
+    [DIFFERENCE_SPLIT] = {"split", "Grouped in the old pager, but a separate incident in tocsin",
+                          "To keep the grouping, add to the rules in global.yml:", true},
+};
+
+/* Appends a quoted item to a YAML list that has been opened with a bracket. */
+static void add_item(struct buf *b, struct str text)
+{
+    buf_add_str(b, str_ends(buf_str(b), STR("[")) ? STR("'") : STR(", '"));
+    for (size_t i = 0; i < text.n; i++)
+        buf_add_str(b, text.p[i] == '\'' ? STR("''") : str_sub(text, i, i + 1));
+    buf_add_char(b, '\'');
+}
+
+static void add_matcher(struct buf *b, const struct matcher *m)
+{
+    struct buf text CLEARED = BUF_EMPTY;
+
+    matcher_add_text(&text, m);
+    if (!str_contains(buf_str(b), str_from(cli_text("'%s'", text.p))))
+        add_item(b, buf_str(&text));
+}
+
+static void add_label_matcher(struct buf *b, struct labels labels, struct str name)
+{
+    add_matcher(b,
+                &(struct matcher){.op = MATCH_EQ, .name = name, .value = labels_get(labels, name)});
+}
+
+static void add_grouping(struct buf *b, const struct route *r)
+{
+    if (r->group_by_all) {
+        buf_add_str(b, STR("dedup: false"));
+        return;
+    }
+    buf_add_str(b, STR("by: ["));
+    for (size_t i = 0; i < r->group_by_n; i++) {
+        if (!STR_IS_ONE_OF(r->group_by[i], "severity", "site"))
+            add_item(b, r->group_by[i]);
+    }
+    /* An empty list would select the default labels. */
+    if (str_ends(buf_str(b), STR("[")))
+        add_item(b, STR("unused_label"));
+    buf_add_char(b, ']');
+    if (str_is_among(STR("site"), r->group_by, r->group_by_n))
+        buf_add_str(b, STR(", mode: per-site"));
+}
+
+/* Returns a rule that treats the alerts like their route, or "" if no rule helps. */
+static const char *suggested_rule(const struct difference *d)
+{
+    bool lowers = d->kind == DIFFERENCE_MORE_URGENT;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    if (!kinds[d->kind].has_rule)
+        return "";
+    buf_add_str(&b, STR("matchers: ["));
+    /* A route's matchers can also select urgent alerts, for example those of an earlier route. */
+    if (lowers) {
+        add_label_matcher(&b, d->example->labels, STR("alertname"));
+        add_label_matcher(&b, d->example->labels, STR("severity"));
+    }
+    for (const struct route *r = d->example->route; r != NULL; r = r->parent) {
+        for (size_t i = 0; i < r->matchers.n; i++)
+            add_matcher(&b, &r->matchers.v[i]);
+    }
+    buf_add_str(&b, STR("], "));
+    add_grouping(&b, d->example->route);
+    return cli_text("{name: route-%06x, %s%s}", (unsigned)(xxh64(b.p, b.n, 0) & 0xffffff), b.p,
+                    lowers ? ", urgency: low" : "");
+}
+
+static const char *count_of(size_t n, const char *noun)
+{
+    return cli_text("%zu %s%s", n, noun, n == 1 ? "" : "s");
+}
+
+static void print_difference(const struct comparison *c, const struct difference *d)
+{
+    const struct compared_firing *f = d->example;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    history_events_add_alert(c->events, f->fp, &b);
+    buf_add_fmt(&b, ", sent to " STR_FMT, STR_ARG(f->receiver));
+    if (f->second_receiver.n > 0)
+        buf_add_fmt(&b, " and " STR_FMT, STR_ARG(f->second_receiver));
+    printf("\n%s (%s):\n", kinds[d->kind].text, count_of(d->count, "alert"));
+    table_print_clean("  Example: ", buf_str(&b));
+    printf("  %s\n", kinds[d->kind].advice);
+    if (kinds[d->kind].has_rule)
+        table_print_clean("    - ", str_from(suggested_rule(d)));
+}
+
+/* ---- The limits of the comparison ---- */
+
+struct omissions {
+    const char **v;
+    size_t n, cap;
+};
+
+static void omit(struct omissions *o, size_t n, const char *noun, const char *text)
+{
+    if (n > 0)
+        *VEC_PUSH(o) = cli_text("%s%s.", count_of(n, noun), text);
+}
+
+static struct omissions find_omissions(const struct comparison *c)
+{
+    struct omissions o = {0};
+
+    if (c->takeover_ms != 0)
+        *VEC_PUSH(&o) =
+            cli_text("Pages before %s, because the edges have no earlier history in this period.",
+                     history_local_time(c->takeover_ms).p);
+    omit(&o, c->counts[COMPARED_BEFORE_TAKEOVER], "alert",
+         " from before that time, which Alertmanager may have sent to the old pager");
+    omit(&o, c->counts[COMPARED_BEFORE_PERIOD], "alert", " that started before the period");
+    omit(&o, c->unknown_pages, "alert",
+         " for pages, grouping and urgency, which require --global.url and the history of every "
+         "global node");
+    omit(&o, c->unknown_routes, "alert",
+         " for grouping and urgency, which require a single route to the old pager");
+    omit(&o, c->unknown_urgencies, "alert",
+         " for urgency, which is simulated for up to 500 alerts whose priority depends only on "
+         "labels");
+    omit(&o, c->repeats, "repeated notification",
+         ". The old pager pages for a repeat if its incident was resolved manually, as in a drill");
+    *VEC_PUSH(&o) =
+        "Who was paged, the old pager's own rules, and alerts that other tools send to it.";
+    return o;
+}
+
+/* ---- The command ---- */
+
+static void print_json(const struct comparison *c, const struct omissions *o, size_t limit)
 {
     struct json_writer w;
     struct buf b;
 
     json_begin(&w, &b);
-    JSON_PUT(&w, KV("both_n", c->both), KV("only_old_pager_n", c->only_old),
-             KV("only_forwarded_n", c->only_forwarded));
+    JSON_PUT(&w, KV("both_n", c->counts[COMPARED_BOTH]),
+             KV("only_old_pager_n", c->counts[COMPARED_ONLY_OLD]),
+             KV("only_forwarded_n", c->counts[COMPARED_ONLY_FORWARDED]),
+             KV("differences_n", c->differences.n));
     write_list(c, true, limit, &w);
     write_list(c, false, limit, &w);
+    json_key_array(&w, "differences");
+    for (size_t i = 0; i < c->differences.n && i < limit; i++) {
+        const struct difference *d = &c->differences.v[i];
+
+        JSON_OBJECT(&w, KV("kind", kinds[d->kind].name), KV_HEX("alert", d->example->fp),
+                    KV("alerts_n", d->count), KV("to", d->example->receiver),
+                    KV("detail", kinds[d->kind].text), KV("rule", suggested_rule(d)));
+    }
+    json_close_array(&w);
+    json_key_array(&w, "not_compared");
+    for (size_t i = 0; i < o->n; i++)
+        json_add_str(&w, str_from(o->v[i]));
+    json_close_array(&w);
     history_events_end_json(c->events, &w, &b);
+}
+
+static void print_text(const struct comparison *c, const struct omissions *o, size_t limit)
+{
+    printf("Alerts in both systems: %zu. Only in the old pager: %zu. Only in tocsin: %zu.\n",
+           c->counts[COMPARED_BOTH], c->counts[COMPARED_ONLY_OLD],
+           c->counts[COMPARED_ONLY_FORWARDED]);
+    print_list(c, true, limit);
+    print_list(c, false, limit);
+    for (size_t i = 0; i < c->differences.n && i < limit; i++)
+        print_difference(c, &c->differences.v[i]);
+    if (c->differences.n > limit)
+        printf("\nShowing %zu of %zu differences. Use --limit to show more.\n", limit,
+               c->differences.n);
+    printf("\nNot compared:\n");
+    for (size_t i = 0; i < o->n; i++)
+        printf("- %s\n", o->v[i]);
+}
+
+static struct str fetch_site(struct cli_http edge)
+{
+    struct cli_response response CLEARED_RESPONSE = {0};
+
+    edge.deadline_mono_ms = 0;
+    if (cli_http_get(&edge, "/api/tocsin/v1/node", &response, NULL) < 0)
+        return STR_EMPTY;
+    return arena_str(cli_arena(), am_text_of(response.json, "site"));
+}
+
+static bool has_edge_history(const struct history_events *events)
+{
+    for (size_t i = 0; i < events->edges_n; i++) {
+        if (!events->sources->all.v[i].global && events->edges[i].error.n == 0)
+            return true;
+    }
+    return false;
 }
 
 static int print_comparison(const struct history_events *events, const struct cli_args *a,
                             bool json, size_t limit)
 {
     struct comparison c = {.events = events};
+    struct omissions omissions;
+    size_t differences;
+    struct err err;
 
-    c.receivers = cli_get_all(a, "receiver", &c.receivers_n);
-    compare(&c);
-    if (json) {
-        print_json(&c, limit);
-    } else {
-        printf("Alerts in both systems: %zu. Only in the old pager: %zu. Only in tocsin: %zu.\n",
-               c.both, c.only_old, c.only_forwarded);
-        print_list(&c, true, limit);
-        print_list(&c, false, limit);
+    if (!has_edge_history(events))
+        return cli_fail("cannot query the history of any edge; check --alertmanager.url");
+    if (history_time(a, "since", &c.since_ms, &err) < 0 ||
+        args_matchers(a->args, a->args_n, events->sources->am->mode, events->arena, &c.matchers,
+                      &err) < 0) {
+        comparison_clear(&c);
+        return cli_fail("%s", err.text);
     }
-    if (c.both + c.only_old == 0)
+    c.site = fetch_site(events->sources->am->http);
+    c.receivers = cli_get_all(a, "receiver", &c.receivers_n);
+    compare_firings(&c);
+    compare_pages(&c);
+    omissions = find_omissions(&c);
+    (json ? print_json : print_text)(&c, &omissions, limit);
+    if (c.counts[COMPARED_BOTH] + c.counts[COMPARED_ONLY_OLD] == 0)
         cli_warn(
             "no alert that started in this period was sent to %s; check --receiver and --since",
             c.receivers_n > 0 ? "these receivers" : "PagerDuty or Opsgenie");
-    HASH_CLEAR(hh, c.latest);
-    VEC_CLEAR(&c);
-    return c.only_old + c.only_forwarded > 0 ? EXIT_DIFFERENT : 0;
+    differences = c.counts[COMPARED_ONLY_OLD] + c.counts[COMPARED_ONLY_FORWARDED] + c.differences.n;
+    VEC_CLEAR(&omissions);
+    comparison_clear(&c);
+    return differences > 0 ? EXIT_DIFFERENT : 0;
 }
 
 int compare_paging_run(const struct cli_args *a)
 {
-    return history_events_run(a, HISTORY_OF_EDGES, print_comparison);
+    return history_events_run(a, print_comparison);
 }

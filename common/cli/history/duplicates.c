@@ -297,5 +297,5 @@ static int print_duplicates(const struct history_events *events, const struct cl
 
 int duplicates_run(const struct cli_args *a)
 {
-    return history_events_run(a, HISTORY_OF_ALL_NODES, print_duplicates);
+    return history_events_run(a, print_duplicates);
 }

@@ -58,7 +58,12 @@ static const struct cli_option compare_options[] = {
      .value = "TIME",
      .help = "Start of the period, as a time or a duration ago",
      .fallback = "24h"},
-    {.name = "cluster", .help = "Also query the other edges in the cluster", .fallback = "true"},
+    {.name = "cluster",
+     .help = "Also query the other edges in the cluster and the global nodes",
+     .fallback = "true"},
+    {.name = "global.url",
+     .value = "URL",
+     .help = "URL of a global node (or set TOCSIN_GLOBAL_URL)"},
     {.name = "limit",
      .value = "N",
      .help = "Maximum number of alerts in each list",
@@ -111,6 +116,7 @@ int history_get(const struct am *am, const struct history_request *q, struct cli
         buf_add_fmt(&path, "&after=%s", q->after);
     if (q->before != NULL)
         buf_add_fmt(&path, "&before=%s", q->before);
+    cli_path_add_param(&path, "export", q->types);
     if (q->names != 0)
         buf_add_fmt(&path, "&names=%u", q->names);
     for (size_t i = 0; i < q->filters_n; i++)
@@ -347,11 +353,17 @@ static const struct cli_command commands[] = {
     {
         .name = "compare-paging",
         .args = "[MATCHER...]",
-        .summary = "Compare the alerts of the old pager with the forwarded alerts",
+        .summary = "Compare the old pager's notifications with tocsin's pages",
         .text = "Uses the history of a site's edges to list the alerts that were sent to the\n"
                 "old pager but were not forwarded to the global tier, and the reverse. An\n"
                 "alert that the edges suppressed for its whole duration does not count as\n"
-                "forwarded. The command does not check who the global tier paged.\n\n"
+                "forwarded.\n\n"
+                "For the alerts in both systems, the command reports missing pages, different\n"
+                "grouping or urgency, notifications to several pagers, and recurring time\n"
+                "windows. It suggests a rule for global.yml where one helps, and ends with a\n"
+                "list of what it could not compare. Urgency comes from the current\n"
+                "configuration. Opsgenie's priorities P4 and P5 and PagerDuty's severities\n"
+                "warning and info count as low. A new rule does not split an open incident.\n\n"
                 "Only alerts that started in the period are compared. An alert that fires\n"
                 "again within 5 minutes counts once. The exit status is 2 if there are\n"
                 "differences. For the whole procedure, see docs/operate/cutover.md.\n\n" TIME_HELP

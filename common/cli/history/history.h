@@ -10,6 +10,7 @@ struct history_request {
     size_t filters_n;
     int64_t since_wall_ms, until_wall_ms; /* An until_wall_ms of 0 means the current time. */
     const char *after, *before; /* Pagination cursors from an earlier response, or NULL. */
+    const char *types; /* Selects all lines of these comma-separated types, unless it is NULL. */
     unsigned limit;
     /* Maximum number of alerts listed per line, or 0 for the server's small default. */
     unsigned names;

@@ -117,22 +117,25 @@ static bool is_copy(struct history_events *e, struct json_object *line)
 static void add_event(struct history_events *e, unsigned edge, struct json_object *line)
 {
     struct history_event ev = {.edge = edge, .order = SIZE_MAX - e->n};
-    struct str *const texts[] = {&ev.to, &ev.group, &ev.cause, &ev.duplicate_cause};
-    struct str what = STR_EMPTY, incident = STR_EMPTY, title = STR_EMPTY;
+    struct str *const texts[] = {&ev.to,       &ev.group, &ev.cause, &ev.duplicate_cause,
+                                 &ev.incident, &ev.site,  &ev.team};
+    struct str what = STR_EMPTY, title = STR_EMPTY;
 
     if (JSON_GET(line, NULL, INTO("what", &what), INTO("at_ms", &ev.at_ms), INTO("to", &ev.to),
-                 INTO("incident", &incident), INTO("title", &title), INTO("group", &ev.group),
-                 INTO("cause", &ev.cause), INTO("maybe_twice", &ev.duplicate_cause),
-                 INTO("starts_at_ms", &ev.starts_at_ms), INTO("flushed_at_ms", &ev.flushed_at_ms),
-                 INTO("begun_at_ms", &ev.begun_at_ms), INTO("tries", &ev.tries)) < 0 ||
+                 INTO("incident", &ev.incident), INTO("site", &ev.site), INTO("team", &ev.team),
+                 INTO("happened_at_ms", &ev.happened_at_ms), INTO("title", &title),
+                 INTO("group", &ev.group), INTO("cause", &ev.cause),
+                 INTO("maybe_twice", &ev.duplicate_cause), INTO("starts_at_ms", &ev.starts_at_ms),
+                 INTO("flushed_at_ms", &ev.flushed_at_ms), INTO("begun_at_ms", &ev.begun_at_ms),
+                 INTO("tries", &ev.tries)) < 0 ||
         !kind_of(what, &ev.kind) || is_copy(e, line) ||
         (ev.kind == HISTORY_STARTED && !str_eq_c(ev.cause, "start")))
         return;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         *texts[i] = arena_str(e->arena, *texts[i]);
-    ev.page = incident.n > 0 && !json_object_object_get_ex(line, "fp", NULL);
+    ev.page = ev.incident.n > 0 && !json_object_object_get_ex(line, "fp", NULL);
     if (ev.page)
-        add_incident(e, &ev, incident, title);
+        add_incident(e, &ev, ev.incident, title);
     else
         add_alerts(e, &ev, line);
     if (ev.page && ev.kind == HISTORY_FIRES)
@@ -232,25 +235,21 @@ static int query_all_nodes(struct history_events *e, const struct history_source
     return 0;
 }
 
-static int collect_events(const struct cli_args *a, enum history_scope scope, struct am *am,
+static int collect_events(const struct cli_args *a, struct am *am, struct history_sources *w,
                           struct history_events *ret, struct err *err)
 {
     struct history_request q = {.limit = 1000, .names = 10000, .filters_n = a->args_n};
-    struct history_sources w;
-    int rc;
 
     *ret = (struct history_events){.arena = am->arena,
+                                   .sources = w,
                                    .labels = json_object_new_object(),
                                    .page_ids = json_object_new_object()};
     q.filters = args_expand_matchers(a->args, &q.filters_n, am->mode, am->arena);
     if (history_time(a, "since", &q.since_wall_ms, err) < 0 ||
-        (scope == HISTORY_OF_EDGES ? history_sources_find_edges : history_sources_find)(a, am, &w,
-                                                                                        err) < 0)
+        history_sources_find(a, am, w, err) < 0)
         return -EINVAL;
-    ret->edges_n = cli_on(a, "cluster") ? w.all.n : 1;
-    rc = query_all_nodes(ret, &w, &q, err);
-    history_sources_clear(&w);
-    return rc;
+    ret->edges_n = cli_on(a, "cluster") ? w->all.n : 1;
+    return query_all_nodes(ret, w, &q, err);
 }
 
 /* Warns about nodes that could not be queried or were only partly read. */
@@ -269,10 +268,10 @@ static void warn(const struct history_events *e)
     }
 }
 
-int history_events_run(const struct cli_args *a, enum history_scope scope,
-                       history_report_fn print_report)
+int history_events_run(const struct cli_args *a, history_report_fn print_report)
 {
     struct history_events events = {0};
+    struct history_sources sources = {0};
     uint64_t limit = 0;
     struct err err = {0};
     struct am am;
@@ -282,7 +281,7 @@ int history_events_run(const struct cli_args *a, enum history_scope scope,
         return cli_fail("%s", err.text);
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit))
         return cli_fail("--limit must be a non-negative integer");
-    rc = collect_events(a, scope, &am, &events, &err);
+    rc = collect_events(a, &am, &sources, &events, &err);
     if (rc == 0) {
         rc = print_report(&events, a, am.output == AM_JSON, limit);
         warn(&events);
@@ -290,6 +289,7 @@ int history_events_run(const struct cli_args *a, enum history_scope scope,
     json_object_put(events.labels);
     json_object_put(events.page_ids);
     VEC_CLEAR(&events);
+    history_sources_clear(&sources);
     return rc < 0 ? cli_fail("%s", err.text) : rc;
 }
 

@@ -4,6 +4,8 @@
 
 #include "common/cli/lib/am_client.h"
 
+struct history_sources;
+
 struct history_event {
     /* Whether the event is about an incident, which is then treated like a single alert. */
     bool page;
@@ -21,6 +23,8 @@ struct history_event {
     unsigned edge; /* Index of the reporting node in history_events.edges. */
     size_t order;  /* Tie-breaker for events with the same time. */
     struct str to, group, cause;
+    struct str incident, site, team; /* Only global nodes record them. */
+    int64_t happened_at_ms; /* Set if a global node recorded the event late, as after standby. */
     /* For HISTORY_NOTIFIED, the reason why the notification may be a duplicate, or "". */
     struct str duplicate_cause;
     int64_t starts_at_ms; /* For HISTORY_FIRES, the alert's startsAt. */
@@ -47,11 +51,10 @@ struct history_events {
         int64_t from_ms;
     } * edges;
     size_t edges_n;
-    struct json_object *labels; /* Alert labels, keyed by fingerprint. */
-    struct arena *arena;        /* Borrowed from the API client (struct am). */
+    const struct history_sources *sources; /* The first `edges_n` of them were queried. */
+    struct json_object *labels;            /* Alert labels, keyed by fingerprint. */
+    struct arena *arena;                   /* Borrowed from the API client (struct am). */
 };
-
-enum history_scope { HISTORY_OF_ALL_NODES, HISTORY_OF_EDGES };
 
 /* Prints a command's result, and returns its exit status. */
 typedef int (*history_report_fn)(const struct history_events *e, const struct cli_args *a,
@@ -60,8 +63,7 @@ typedef int (*history_report_fn)(const struct history_events *e, const struct cl
 /* Runs a command that analyzes the history. Collects the events selected by --since, --cluster and
  * the matchers, and passes them to `print_report`, which lists at most --limit items individually.
  * Fails if no node responds, and warns about nodes that failed or were only partly read. */
-int history_events_run(const struct cli_args *a, enum history_scope scope,
-                       history_report_fn print_report);
+int history_events_run(const struct cli_args *a, history_report_fn print_report);
 /* Adds the alert labels to a JSON object that was started with json_begin, then closes and prints
  * it. */
 void history_events_end_json(const struct history_events *e, struct json_writer *w, struct buf *b);

@@ -115,19 +115,6 @@ int history_sources_find(const struct cli_args *a, struct am *am, struct history
     return 0;
 }
 
-int history_sources_find_edges(const struct cli_args *a, struct am *am, struct history_sources *ret,
-                               struct err *err)
-{
-    int rc = am_connect(a, am, false, err);
-
-    if (rc < 0)
-        return rc;
-    am->http.arena = am->arena;
-    *ret = (struct history_sources){.am = am};
-    (void)add_edges(ret);
-    return 0;
-}
-
 void history_sources_clear(struct history_sources *w)
 {
     am_config_free(w->config);

@@ -37,9 +37,6 @@ struct merged_history {
  * nodes. Fails if there is no node to query. Call history_sources_clear only if this succeeds. */
 MUST_CHECK int history_sources_find(const struct cli_args *a, struct am *am,
                                     struct history_sources *ret, struct err *err);
-/* Works like history_sources_find, but requires an edge and leaves out the global nodes. */
-MUST_CHECK int history_sources_find_edges(const struct cli_args *a, struct am *am,
-                                          struct history_sources *ret, struct err *err);
 void history_sources_clear(struct history_sources *w);
 
 /* Sends the query to every available node and merges the results. Fails if no node responds. Call

@@ -298,5 +298,5 @@ static int print_latency(const struct history_events *events, const struct cli_a
 
 int latency_run(const struct cli_args *a)
 {
-    return history_events_run(a, HISTORY_OF_ALL_NODES, print_latency);
+    return history_events_run(a, print_latency);
 }

@@ -196,7 +196,7 @@ def test_no_alert_is_lost_on_the_way_to_tocsin_and_back(site):
     # 4. Compare.
     equal = "Alerts in both systems: 6. Only in the old pager: 0. Only in tocsin: 0.\n"
     wait_for("a comparison without differences", 60, every=0.5,
-             condition=lambda: site.run("tocsinctl compare-paging", statuses=(0, 2), **{"http://localhost:9093": site.url}) == equal)
+             condition=lambda: equal in site.run("tocsinctl compare-paging", statuses=(0, 2), **{"http://localhost:9093": site.url}))
     assert site.received(NEW) == []
 
     # 5. Switch one team. The alerts that start during a change may reach either system.

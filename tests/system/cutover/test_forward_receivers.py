@@ -205,9 +205,9 @@ def test_the_comparison_lists_both_kinds_of_difference(site):
     assert differences("--receiver", "old/pager") == expected
     assert differences("--receiver", "old")[:2] == (0, [])
     assert differences("alertname=Both") == (1, [], [])
-    assert site.compare("alertname=Both").returncode == 0
+    wait_for("the page in the history", 60, lambda: site.compare("alertname=Both").returncode == 0)
     done = site.compare()
     assert done.returncode == 2
-    assert re.fullmatch(r"Alerts in both systems: 1\. Only in the old pager: 1\. Only in tocsin: 1\.\n\nSent only to the old pager.*\n"
-                        r"Started .*\n.*Missed\{.*not forwarded *\n\nForwarded only .*\nStarted .*\n.*Staging\{.*\n", done.stdout)
+    assert re.match(r"Alerts in both systems: 1\. Only in the old pager: 1\. Only in tocsin: 1\.\n\nSent only to the old pager.*\n"
+                    r"Started .*\n.*Missed\{.*not forwarded *\n\nForwarded only .*\nStarted .*\n.*Staging\{.*\n", done.stdout)
     assert "Showing the newest 0 of 1 alerts" in site.compare("--limit=0").stdout
