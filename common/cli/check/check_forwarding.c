@@ -1,6 +1,7 @@
 #include "common/cli/check/check_forwarding.h"
 
 #include "common/base/vec.h"
+#include "common/cli/lib/time_args.h"
 #include "common/core/config/lint.h"
 #include "common/core/model/matcher_contradictions.h"
 #include "edge/core/alerts/forward_selection.h"
@@ -13,6 +14,7 @@ struct review {
     struct error_list *notes;
     struct arena *scratch;
     size_t comparisons;
+    const struct route *longest_wait; /* Among the routes whose alerts do not wait, or NULL. */
 };
 
 /* ---- which alerts a route handles ---- */
@@ -52,13 +54,13 @@ static bool implies(const struct matcher *known, const struct matcher *m, struct
     return values.n > 0;
 }
 
-static bool takes_all(struct review *v, const struct route *r, const struct matchers *alerts)
+static bool takes_all(struct review *v, const struct matchers *m, const struct matchers *alerts)
 {
-    for (size_t i = 0; i < r->matchers.n; i++) {
+    for (size_t i = 0; i < m->n; i++) {
         bool implied = false;
 
         for (size_t k = 0; k < alerts->n && !implied; k++)
-            implied = implies(&alerts->v[k], &r->matchers.v[i], v->scratch);
+            implied = implies(&alerts->v[k], &m->v[i], v->scratch);
         if (!implied)
             return false;
     }
@@ -78,14 +80,14 @@ static bool may_handle(struct review *v, const struct route *route, struct match
     if (!can_match(&alerts, v->scratch))
         return false;
     for (size_t i = 0; i < route->children_n && has_budget(v); i++) {
-        if (takes_all(v, route->children[i], &alerts))
+        if (takes_all(v, &route->children[i]->matchers, &alerts))
             return false;
     }
     for (const struct route *r = route; r->parent != NULL; r = r->parent) {
         for (size_t i = 0; i < r->child_index && has_budget(v); i++) {
             const struct route *earlier = r->parent->children[i];
 
-            if (!earlier->continue_matching && takes_all(v, earlier, &alerts))
+            if (!earlier->continue_matching && takes_all(v, &earlier->matchers, &alerts))
                 return false;
         }
     }
@@ -211,6 +213,44 @@ static void note_empty_receiver(struct review *v, const struct route *r)
                             SHOWN(r->receiver->name));
 }
 
+/* ---- group_wait ---- */
+
+static bool has_only_inhibition_targets(struct review *v, const struct route *r)
+{
+    struct matchers alerts = {0};
+
+    for (; r != NULL; r = r->parent)
+        alerts = join(alerts, &r->matchers, v->scratch);
+    for (size_t i = 0; i < v->am->inhibit.n && has_budget(v); i++) {
+        if (!v->am->inhibit.v[i].never && takes_all(v, &v->am->inhibit.v[i].target, &alerts))
+            return true;
+    }
+    return false;
+}
+
+/* A wait up to Alertmanager's default only collects alerts, so it needs no note. */
+static void find_longest_wait(struct review *v, const struct route *r)
+{
+    int64_t longest_ms =
+        v->longest_wait != NULL ? v->longest_wait->group_wait_ms : GROUP_WAIT_MS_DEFAULT;
+
+    if (r->group_wait_ms <= longest_ms || !forward_uses_route(v->f, r))
+        return;
+    if (may_handle(v, r, (struct matchers){0}) && !has_only_inhibition_targets(v, r))
+        v->longest_wait = r;
+}
+
+static void note_longest_wait(struct review *v)
+{
+    if (v->longest_wait == NULL || v->f->has_honor_group_wait)
+        return;
+    error_list_add_note(v->notes, v->longest_wait->line,
+                        "the alerts of this route can page before its group_wait of %s has passed; "
+                        "set forward.honor_group_wait to true to wait on all routes, or to false "
+                        "to hide this note",
+                        cli_duration(v->longest_wait->group_wait_ms));
+}
+
 /* ---- the whole file ---- */
 
 /* The recursion is at most ROUTE_DEPTH_MAX deep. */
@@ -220,6 +260,7 @@ static void note_routes(struct review *v, const struct route *r)
         note_intervals(v, r);
     if (r->receiver->n == 0)
         note_empty_receiver(v, r);
+    find_longest_wait(v, r);
     arena_reset(v->scratch);
     for (size_t i = 0; i < r->children_n; i++)
         note_routes(v, r->children[i]);
@@ -247,6 +288,7 @@ void check_forwarding(const struct federation_config *f, const struct am_config 
     struct review v = {.f = f, .am = am, .notes = ret, .scratch = scratch};
 
     note_routes(&v, am->root);
+    note_longest_wait(&v);
     if (uses_matchers(f))
         note_inhibitions(&v);
     else

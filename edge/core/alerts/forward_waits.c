@@ -117,7 +117,9 @@ static int64_t wait_ms(const struct edge *e, const struct alert *a, struct now n
         return 0;
     labels = alert_labels(a, scratch);
     routes = forward_routes(c->federation, c->am->root, labels, scratch);
-    if (routes.n == 0 || !could_be_inhibited(c->am, labels))
+    if (routes.n == 0)
+        return 0;
+    if (!c->federation->honor_group_wait && !could_be_inhibited(c->am, labels))
         return 0;
     for (size_t i = 0; i < routes.n; i++) {
         const struct route *r = routes.v[i];

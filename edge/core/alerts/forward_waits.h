@@ -1,6 +1,6 @@
 /* Gives an inhibition source time to arrive before its target pages, as Alertmanager's group_wait
  * does. This applies to the alerts that forward.receivers selects and that an inhibition rule could
- * target.
+ * target. With forward.honor_group_wait, it applies to all alerts of those receivers.
  *
  * A waiting alert is forwarded immediately, but as suppressed until a stated time. It is therefore
  * as durable as any other alert, and it pages at that time even if the edge has died. */

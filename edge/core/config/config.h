@@ -97,6 +97,8 @@ struct federation_config {
          * available. */
         const bool *is_named;
     } forward_receivers;
+    bool honor_group_wait;     /* See alerts/forward_waits.h. */
+    bool has_honor_group_wait; /* The key is set in the file. */
     struct labels probe_labels;
     uint64_t spool_bytes_max;
     int64_t lease_ms;     /* length of a paging duty term; the uplink uses at least 30 s */

@@ -570,6 +570,11 @@ static const struct config_field forward_fields[] = {
            "settings. tocsin's own alarms and the events of `senders` are selected only by "
            "`matchers`.",
            .type = "list of strings", .parse = parse_forward_receivers),
+    KEY(honor_group_wait, BOOL,
+        "Whether every alert of `receivers` waits for its route's `group_wait` before it pages, "
+        "also on standby. An alert that resolves sooner then pages no one. If `false`, only the "
+        "alerts that an inhibition rule could target wait. Requires `receivers`.",
+        .fallback = "false"),
     KEY(probe_labels, MAP,
         "Labels of a typical alert that must page. `tocsinctl status` checks that such an alert is "
         "forwarded and not silenced. They are added to `alertname=\"TocsinProbe\"` and "
@@ -659,6 +664,20 @@ static int line_of(const struct yaml_node *map, const char *key)
     return n != NULL ? n->line : map->line;
 }
 
+static void check_honor_group_wait(struct config_loader *l, const struct yaml_node *forward,
+                                   struct federation_config *c)
+{
+    const struct yaml_node *key = yaml_find(forward, "honor_group_wait");
+
+    if (key == NULL)
+        return;
+    c->has_honor_group_wait = true;
+    if (c->honor_group_wait && c->forward_receivers.n == 0)
+        config_error(l, key->line,
+                     "forward.honor_group_wait requires forward.receivers, because the routes to "
+                     "those receivers determine the wait");
+}
+
 static void check_file(struct config_loader *l, const struct yaml_node *root,
                        const struct federation_config *c)
 {
@@ -700,6 +719,7 @@ void federation_load(struct config_loader *l, const struct yaml_node *root,
     check_user_fields(l, root);
     ret->peers.line = line_of(root, "peers");
     ret->has_forward_matchers = ret->forward.n > 0;
+    check_honor_group_wait(l, yaml_find(root, "forward"), ret);
     while (str_ends(ret->web_url, STR("/")))
         ret->web_url.n--;
     if (ret->uplink.custody == 0)

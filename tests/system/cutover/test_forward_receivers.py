@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
@@ -49,6 +50,8 @@ uplink:
 standby: {steps: [{notify: [{receiver: chat}]}]}
 """
 BY_ROUTES = "forward: {receivers: [old/pager]}\n"
+HONORED = "forward: {receivers: [old/pager], honor_group_wait: true}\n"
+NO_INHIBITIONS = re.sub(r"inhibit_rules:\n(  .*\n)+", "", ALERTMANAGER_YML)
 
 
 @pytest.fixture
@@ -95,6 +98,16 @@ def test_a_route_that_surprises_no_critical_alert_gets_no_note(check, route):
     assert (done.returncode, done.notes) == (0, []), done.stdout
 
 
+def test_an_ignored_group_wait_gets_a_note_until_the_setting_is_chosen(check):
+    done = check(BY_ROUTES, "--strict", routes=NO_INHIBITIONS)
+    assert done.returncode == 0
+    assert_notes(done, (10, "night"), (8, "before its group_wait of 1h has passed; set forward.honor_group_wait"))
+    for forward in HONORED, HONORED.replace("true", "false"):
+        assert_notes(check(forward, routes=NO_INHIBITIONS), (10, "night"))
+    done = check("forward: {honor_group_wait: true}\n")
+    assert done.returncode == 1 and "requires forward.receivers" in done.stdout
+
+
 def test_an_unknown_or_unrouted_receiver_fails_the_check(check):
     done = check("forward: {receivers: [old/pager, pagr]}\n")
     assert done.returncode == 1 and 'fed.yml:8: undefined receiver "pagr"' in done.stdout
@@ -111,10 +124,10 @@ class Site(Cluster):
         self.mesh = len(edges) > 1
         self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"))
 
-    def begin(self, forward):
+    def begin(self, forward, routes=ALERTMANAGER_YML):
         self.federation_extra = "duty: {heartbeat: 1s}\n" + forward
         self.make_pki()
-        self.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+        self.write_configs(GLOBAL_YML, routes)
         self.start_all()
         wait_for("paging duty", 60, lambda: self.duty_holder("fra1"))
 
@@ -172,6 +185,34 @@ def test_a_waiting_alert_pages_although_its_edge_has_died(site):
     wait_for("the incident", 60, site.suppressed, every=0.02)
     site.kill("fra1/e1")
     wait_for("the page", 110, lambda: "Brief" in site.paged())
+
+
+@pytest.mark.parametrize("path", ["/person", pytest.param("/standby", marks=pytest.mark.skipif(
+    not os.environ.get("TOCSIN_LONG"), reason="waits for standby to begin"))])
+def test_only_an_alert_that_outlasts_an_honored_wait_pages_across_a_crash(site, path):
+    site.begin(HONORED + """\
+receivers: [{name: standby, digest: false, webhook_configs: [{url: "@RECEIVER@/standby"}]}]
+standby: {steps: [{notify: [{receiver: standby}], delay: 1h}]}
+""", NO_INHIBITIONS)
+
+    def paged():
+        return [alert["labels"]["alertname"] for row in list(site.receiver.rows) if row["path"] == path for alert in row["body"]["alerts"]]
+
+    if path == "/standby":
+        site.cut("fra1")
+    site.fire("Waiting", kind="symptom")
+    site.fire("Recovered", kind="symptom")
+    site.fire("Lasting", kind="brief")
+    site.kill("fra1/e1")
+    site.start_edge("fra1", "e1")
+    site.wait_ready("fra1/e1")
+    assert wait_for("the page", 180, paged) == ["Lasting"]
+    ended = {"labels": {"alertname": "Recovered", "kind": "symptom"}, "endsAt": datetime.now(UTC).isoformat()}
+    assert site.post_alerts("fra1", "e1", [ended]) == 200
+    site.write("alertmanager.yml", Path(site.path("alertmanager.yml")).read_text().replace("group_wait: 1h", "group_wait: 1s"))
+    assert request(site.url("fra1/e1") + "/-/reload", method="POST")[0] == 200
+    wait_for("the end of the wait", 90, lambda: "Waiting" in paged())
+    assert paged() == ["Lasting", "Waiting"]
 
 
 @pytest.mark.parametrize("site", [["e1", "e2"]], indirect=True)

@@ -25,6 +25,8 @@
     "inhibit_rules: [{source_matchers: [alertname = Cause], target_matchers: [kind = symptom]}]\n"
 #define CONFIG TREE("") RULE
 #define BY_ROUTES FEDERATION "forward: {receivers: [pager]}\n"
+#define HONORED FEDERATION "forward: {receivers: [pager], honor_group_wait: true}\n"
+#define SLOW TREE("  - {receiver: pager, group_wait: 5m}\n")
 #define PAGE ",\"severity\":\"page\""
 #define CRITICAL ",\"severity\":\"critical\""
 #define SYMPTOM PAGE ",\"kind\":\"symptom\""
@@ -411,6 +413,43 @@ static void source_that_follows_a_returning_alert_prevents_the_page(void **state
     edge_teardown(&d);
 }
 
+static void honored_wait_survives_a_restart_and_ends_with_the_setting(void **state)
+{
+    struct driver d;
+
+    (void)state;
+    edge_setup(&d, SLOW, HONORED);
+    post(&d, "Page", PAGE);
+    post(&d, MONITOR_ALERTNAME, CRITICAL);
+    assert_str_eq(cause_of(&d, MONITOR_ALERTNAME), "");
+    driver_advance(&d, MS_PER_MIN);
+    edge_restart(&d, SLOW, HONORED);
+    assert_waits_for(&d, "Page", 4 * MS_PER_MIN);
+    post(&d, "Later", PAGE);
+    edge_reconfigure(&d, SLOW, BY_ROUTES);
+    assert_str_eq(cause_of(&d, "Later"), "");
+    edge_teardown(&d);
+}
+
+static void standby_pages_only_for_an_alert_that_outlasts_an_honored_wait(void **state)
+{
+    struct world w = {.net = cluster_net_new(1, SLOW), .n = 1};
+
+    (void)state;
+    cluster_net_federate(w.net, HONORED STANDBY);
+    fake_global_init(&w.g[0], "g1");
+    cluster_net_start(w.net, 0);
+    run(&w, MS_PER_MIN);
+    set_partitioned(&w, true);
+    run(&w, 5 * MS_PER_MIN);
+    post_until(cluster_net_node(w.net, 0), "Brief", PAGE, 15 * MS_PER_S);
+    assert_paged(&w, 6 * MS_PER_MIN, "");
+    post(cluster_net_node(w.net, 0), "Lasting", PAGE);
+    assert_paged(&w, 299 * MS_PER_S, "");
+    assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +467,8 @@ int main(void)
         cmocka_unit_test(reload_can_only_shorten_a_wait),
         cmocka_unit_test(source_at_a_peer_prevents_the_page),
         cmocka_unit_test(peer_forwards_a_waiting_alert_of_a_disconnected_edge),
+        cmocka_unit_test(honored_wait_survives_a_restart_and_ends_with_the_setting),
+        cmocka_unit_test(standby_pages_only_for_an_alert_that_outlasts_an_honored_wait),
         cmocka_unit_test(standby_pages_when_the_wait_ends),
         cmocka_unit_test(standby_pages_after_a_partition_during_the_wait),
         cmocka_unit_test(source_that_follows_a_returning_alert_prevents_the_page),
