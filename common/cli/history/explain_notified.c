@@ -163,14 +163,24 @@ static bool add_inhibition(const struct explain_context *s, struct json_object *
     return resolved_ms != 0;
 }
 
-/* The history records when a suppression starts but not when it ends, so this function asks the
- * edge whether it is still active. */
+/* A global node records when a suppression ends. An edge records only when it starts, so this
+ * function asks the edge whether it is still active. */
+static bool has_mute_ended(const struct explain_context *s, const struct firing *f,
+                           struct json_object *line)
+{
+    struct json_object *unmuted = firing_last(f, "unmuted");
+
+    if (str_starts(am_text_of(line, "node"), STR("edge ")))
+        return !explain_is_muted(s, f);
+    return unmuted != NULL && am_int_of(unmuted, "at_ms") >= am_int_of(line, "at_ms");
+}
+
 void explain_mute(const struct explain_context *s, const struct firing *f, struct json_object *line,
                   struct buf *b, struct buf *hint)
 {
     struct str cause = am_text_of(line, "cause"), by = am_text_of(line, "by");
     struct str what = str_sub(cause, str_find_char(cause, ':') + 1, cause.n);
-    bool ended = str_starts(am_text_of(line, "node"), STR("edge ")) && !explain_is_muted(s, f);
+    bool ended = has_mute_ended(s, f, line);
     bool past = ended || f->resolved_ms != 0, inhibitor_resolved = false;
 
     if (str_eq_c(by, "silence")) {
@@ -183,7 +193,7 @@ void explain_mute(const struct explain_context *s, const struct firing *f, struc
         inhibitor_resolved = add_inhibition(s, line, what, past, b);
     } else if (str_eq_c(cause, FORWARD_WAIT_CAUSE)) {
         add_suppressed_since(line, "muted", past, b);
-        buf_add_str(b, STR(" for its route's group_wait, because another alert could inhibit it"));
+        buf_add_str(b, STR(" for its route's group_wait"));
     } else if (str_eq_c(by, "active_time_interval")) {
         add_suppressed_since(line, "muted", past, b);
         buf_add_str(
@@ -586,10 +596,24 @@ static void add_notified_by_peer(const struct explain_context *s, struct json_ob
     }
 }
 
+/* Returns the line of the last suppression, or NULL if it explains no missing notification. */
+static struct json_object *find_mute(const struct explain_context *s, const struct firing *f)
+{
+    struct buf reason CLEARED = BUF_EMPTY;
+
+    VEC_EACH (&f->lines, struct json_object *const, line) {
+        /* The wait of a forwarded alert delays only its page. */
+        if (!line_is(*line, "muted") || str_eq_c(am_text_of(*line, "cause"), FORWARD_WAIT_CAUSE))
+            continue;
+        return has_no_integrations(s, f, &reason) && has_mute_ended(s, f, *line) ? NULL : *line;
+    }
+    return NULL;
+}
+
 bool explain_notified(const struct explain_context *s, const struct firing *f, struct buf *b,
                       struct buf *hint)
 {
-    struct json_object *notified = find(s, f, "notified", false), *muted = firing_last(f, "muted");
+    struct json_object *notified = find(s, f, "notified", false), *muted = find_mute(s, f);
     struct json_object *failed = find(s, f, "not_notified", false);
     struct json_object *by_peer = find(s, f, "notified_by_another", false);
     struct json_object *known = find(s, f, "no_notification", false);

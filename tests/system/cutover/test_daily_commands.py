@@ -1,0 +1,36 @@
+"""Commands that people try first in daily use, also while a global node is down."""
+
+import os
+
+import pytest
+from cluster import Receiver, free_port_base, wait_for
+from switched import ALERTMANAGER_YML, FEDERATION, GLOBAL_YML, Switched
+
+
+@pytest.fixture(scope="module")
+def d(tmp_path_factory):
+    d = Switched(tmp_path_factory.mktemp("daily"), os.environ["PROGRAMS"], free_port_base(20), {"fra1": ["e1"]}, ["g1", "g2"])
+    d.federation_extra, d.global_mesh = FEDERATION, True
+    d.receiver = Receiver(d.port("receiver"), d.path("pages.jsonl"))
+    d.make_pki()
+    d.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+    d.write("lost.url", "no scheme")
+    d.write("password", "demo")
+    try:
+        d.start_all()
+        yield d
+    finally:
+        d.stop()
+        d.receiver.close()
+
+
+def test_explain_shows_the_current_state_after_a_silence(d):
+    def explain():
+        return d.tocsinctl("explain", "Slow", f"--alertmanager.url={d.url('fra1/e1')}").stdout
+
+    with d.silenced("fra1/e1", 1, alertname="Slow"):
+        d.fire("fra1", "Slow", team="web", severity="page")
+        wait_for("the suppression", 60, lambda: "No one was paged. The alert has been suppressed" in explain(), every=0.3)
+    wait_for("the page", 90, lambda: "was paged at" in explain(), every=0.3)
+    answer = explain().split("\n\n")[0]
+    assert "which has no integrations" in answer and "suppressed" not in answer and "silence expire" not in answer
