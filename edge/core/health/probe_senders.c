@@ -2,10 +2,12 @@
 
 #include "common/core/alerts/alert_table.h"
 #include "common/core/monitoring/findings.h"
+#include "common/core/monitoring/post_sample.h"
 #include "edge/core/node/node.h"
 
 #define SCANNED_MAX 10000
 #define COPIES_MAX 200
+#define SAMPLE_SCANNED_MAX 200
 
 /* Alerts with a replica label, and their fingerprints without it. */
 struct copies {
@@ -79,6 +81,38 @@ static bool is_repeated_here(const struct alert *a)
     return a->forwarded && a->repeated && a->posted && !a->from_peer;
 }
 
+/* Only forwarded alerts have reports. Prometheus' URL identifies the others, such as Watchdog. */
+static bool is_from_evaluator(const struct alert *a, struct arena *arena)
+{
+    if (!a->posted || (a->from_peer && a->firing))
+        return false;
+    return a->has_reports || str_contains(alert_generator_url(a, arena), STR("/graph?g0.expr="));
+}
+
+static struct post_sample sample_posts(const struct edge *e, struct now now, struct arena *arena)
+{
+    struct post_sample s = {.last_fp = UINT64_MAX,
+                            .uptime_ms = now.mono_ms - edge_started_at(e).mono_ms};
+    const struct alert *lowest[SAMPLE_SCANNED_MAX];
+    size_t n = alerts_many_from(edge_alerts(e), 0, lowest, ARRAY_SIZE(lowest));
+
+    if (n == ARRAY_SIZE(lowest))
+        s.last_fp = lowest[n - 1]->fp;
+    for (size_t i = 0; i < n && s.n < POST_SAMPLE_MAX; i++) {
+        const struct alert *a = lowest[i];
+
+        if (!is_from_evaluator(a, arena))
+            continue;
+        s.v[s.n++] = (struct sampled_post){
+            .fp = a->fp,
+            .ends_wall_ms = a->firing ? a->ends_wall_ms : TIME_NEVER,
+            .age_ms = a->firing && a->repeated ? now.wall_ms - a->updated_wall_ms : 0};
+        if (s.n == POST_SAMPLE_MAX)
+            s.last_fp = a->fp;
+    }
+    return s;
+}
+
 void probe_check_senders(const struct edge *e, struct now now, struct findings *f,
                          struct json_writer *w)
 {
@@ -86,8 +120,10 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
     bool has_posts = alerts_stats(edge_alerts(e)).count > SCANNED_MAX;
     int64_t repeated_ms = TIME_NEVER;
     struct copies copies = {.n = 0};
+    struct post_sample sample = sample_posts(e, now, f->arena);
     struct alert *a;
 
+    post_sample_write(w, &sample);
     for (size_t n = 0, place = 0; n < SCANNED_MAX && alerts_next(edge_alerts(e), &place, &a, 1) > 0;
          n++) {
         has_posts |= a->posted && !a->from_peer;

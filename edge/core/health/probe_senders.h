@@ -7,7 +7,7 @@ struct edge;
 struct findings;
 struct json_writer;
 
-/* Also writes "repeated_ms" and "unposted_ms", which the global tier compares between the edges of
- * a site. See docs/formats/federation.md. */
+/* Also writes "posts", "repeated_ms" and "unposted_ms", which the global tier compares between the
+ * edges of a site. See docs/formats/federation.md. */
 void probe_check_senders(const struct edge *e, struct now now, struct findings *f,
                          struct json_writer *w);

@@ -1,5 +1,6 @@
 #include "common/base/vec.h"
 #include "common/core/model/cert_identity.h"
+#include "common/core/monitoring/post_sample.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/status/answer_internal.h"
 
@@ -226,10 +227,32 @@ static void check_paging(struct answer *t, const struct group *p, const struct s
         t->f.counts[CHECK_PROBE][CHECK_UNKNOWN]++;
 }
 
-/* Finds an edge that has no alerts, although it was running while a peer received one twice. */
+#define LIST_EVERY_EDGE \
+    "List every edge under \"alerting\" in prometheus.yml, without a load balancer in front of " \
+    "them."
+
+/* Compares each edge with its neighbor in the list, which is enough to find a difference. */
+static bool have_different_posts(const struct sighting *first, const struct sighting *end)
+{
+    struct post_sample previous = {.n = 0}, sample;
+
+    for (const struct sighting *s = first; s < end; s++) {
+        if (!post_sample_read(s->probe, &sample))
+            continue;
+        if (post_sample_has_missed(&sample, &previous) ||
+            post_sample_has_missed(&previous, &sample))
+            return true;
+        previous = sample;
+    }
+    return false;
+}
+
+/* Finds an edge that has no alerts, although it was running while a peer received one twice, or
+ * else edges that each receive only some of the posts. */
 static void check_posts(struct answer *t, const struct sighting *first, const struct sighting *end)
 {
     int64_t repeated_ms = TIME_NEVER, ms;
+    bool has_unused_edge = false;
 
     for (const struct sighting *s = first; s < end; s++) {
         ms = TIME_NEVER;
@@ -238,14 +261,19 @@ static void check_posts(struct answer *t, const struct sighting *first, const st
     }
     for (const struct sighting *s = first; s < end; s++) {
         ms = 0;
-        if (JSON_GET(s->probe, NULL, INTO("unposted_ms", &ms)) == 0 && ms > repeated_ms)
-            findings_add(&t->f, CHECK_SENDERS, CHECK_WARNING,
-                         "List every edge under \"alerting\" in prometheus.yml, without a load "
-                         "balancer in front of them.",
-                         "Edge %s/%s receives none of the alerts that Prometheus sends to its "
-                         "peers, which can cause late or extra pages.",
-                         s->site.p, s->name.p);
+        if (JSON_GET(s->probe, NULL, INTO("unposted_ms", &ms)) < 0 || ms <= repeated_ms)
+            continue;
+        has_unused_edge = true;
+        findings_add(&t->f, CHECK_SENDERS, CHECK_WARNING, LIST_EVERY_EDGE,
+                     "Edge %s/%s receives none of the alerts that Prometheus sends to its "
+                     "peers, which can cause late or extra pages.",
+                     s->site.p, s->name.p);
     }
+    if (!has_unused_edge && have_different_posts(first, end))
+        findings_add(&t->f, CHECK_SENDERS, CHECK_WARNING, LIST_EVERY_EDGE,
+                     "Some alert updates from Prometheus do not reach every edge of site %s, which "
+                     "can cause late or extra pages.",
+                     first->site.p);
 }
 
 static void check_group(struct answer *t, const struct sighting *first, const struct sighting *end,

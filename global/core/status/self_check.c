@@ -6,6 +6,7 @@
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
+#include "common/core/monitoring/post_sample.h"
 #include "common/core/monitoring/receiver_report.h"
 #include "common/core/monitoring/team_path.h"
 #include "global/core/config/config.h"
@@ -201,6 +202,17 @@ static void copy_paths(struct self_check *t, const struct json_view *report, str
     json_close_array(w);
 }
 
+/* The samples count toward the limit of the paths, and leave at least half of it to them. */
+static void copy_posts(struct self_check *t, const struct json_view *report, struct json_writer *w)
+{
+    size_t before = w->out->n;
+    struct post_sample sample;
+
+    if (t->paths_bytes < ALL_PATHS_BYTES_MAX / 2 && post_sample_read(report, &sample))
+        post_sample_write(w, &sample);
+    t->paths_bytes += w->out->n - before;
+}
+
 static struct str describe_probe(const struct global *g, const struct stream *s,
                                  const struct json_view *report, struct arena *scratch)
 {
@@ -233,6 +245,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
              KV("repeated_ms", repeated_ms), KV("unposted_ms", unposted_ms));
     copy_receivers(t, report, w);
     copy_paths(t, report, w, scratch);
+    copy_posts(t, report, w);
     json_key_object(w, "errors");
     JSON_VIEW_EACH (errors, it) {
         if (json_view_is(it, JSON_STRING) && it->text.n > 0 && it < errors->v + CONFIG_NODES_MAX)
