@@ -81,6 +81,7 @@ struct policy {
     enum on_exhausted on_exhausted;
     struct str written;     /* The policy without its name, as JSON. */
     struct str edited_team; /* The team whose edit this policy is, or "" if a file defines it. */
+    bool trial;             /* Affects only the status check. */
     int line;
 };
 

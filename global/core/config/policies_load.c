@@ -117,6 +117,10 @@ static const struct config_field policy_fields[] = {
         "escalation continues with the root team's policy. With `stop`, escalation ends, unless "
         "the last round reached no one.",
         .fallback = "root", .words = {"root", "stop"}),
+    KEY(trial, BOOL,
+        "Marks a temporary policy that wakes no one, for use during a cutover. `tocsinctl status` "
+        "warns about the teams that still use it. The setting does not affect paging.",
+        .fallback = "false"),
 };
 const struct config_section policy_section = {"escalation policy", KEYS(policy_fields),
                                               .line = offsetof(struct policy, line)};

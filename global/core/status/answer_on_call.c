@@ -6,6 +6,8 @@
 #include "global/core/paging/targets.h"
 #include "global/core/status/answer_internal.h"
 
+#define TRIAL_TEAMS_NAMED_MAX 5
+
 /* Applies the rule of the alarm for gaps (health/oncall_gaps.h) to the present. */
 static void check_gap(struct answer *t, const struct team *team, const struct gaps *by_schedule)
 {
@@ -48,6 +50,30 @@ static void check_contacts(struct answer *t, const struct team *team, bool *chec
     }
 }
 
+/* All teams share one finding, because a cutover begins with all of them on trial. */
+static void check_trials(struct answer *t)
+{
+    const struct global_config *c = node_config(t->g);
+    struct buf names CLEARED = BUF_EMPTY;
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->teams_n; i++) {
+        if (!c->teams[i].policy->trial)
+            continue;
+        if (n < TRIAL_TEAMS_NAMED_MAX)
+            buf_add_fmt(&names, "%s" STR_FMT, n > 0 ? ", " : "", STR_ARG(c->teams[i].name));
+        n++;
+    }
+    if (n == 0)
+        return;
+    if (n > TRIAL_TEAMS_NAMED_MAX)
+        buf_add_fmt(&names, " and %zu more", n - TRIAL_TEAMS_NAMED_MAX);
+    findings_add(&t->f, CHECK_ONCALL, CHECK_WARNING,
+                 "Restore each team's escalation_policy before you disconnect its old pager.",
+                 "A trial policy, which wakes no one, applies to %s %s.", n == 1 ? "team" : "teams",
+                 names.p);
+}
+
 void answer_check_on_call(struct answer *t)
 {
     const struct global_config *c = node_config(t->g);
@@ -66,7 +92,10 @@ void answer_check_on_call(struct answer *t)
 
         check_gap(t, &c->teams[i], by_schedule);
         check_contacts(t, &c->teams[i], checked);
+        if (c->teams[i].policy->trial)
+            continue;
         covered += t->f.counts[CHECK_ONCALL][CHECK_CRITICAL] == before && !t->unreachable[i];
     }
+    check_trials(t);
     t->summaries[CHECK_ONCALL] = arena_fmt(t->a, "%zu of %zu teams covered", covered, c->teams_n);
 }

@@ -70,6 +70,8 @@ def test_maintenance_and_narrow_silences_are_ok(d, node):
                  "No one is on call for team storage", id="schedule_ended"),
     pytest.param(("global.yml", "bob, notify: [{receiver: push", "bob, notify: [{receiver: lost", "g1"), "critical",
                  "A page to bob/lost cannot be built", id="contact_broken"),
+    pytest.param(("global.yml", "name: default,", "name: default, trial: true,", "g1"), "warning",
+                 "trial policy.*teams root, web, storage.*0 of 3 teams", id="left_on_trial"),
 ])
 def test_a_configuration_breaks_the_path(d, edit, state, problem):
     with d.edited(*edit):
