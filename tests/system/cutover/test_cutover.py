@@ -206,6 +206,7 @@ def test_no_alert_is_lost_on_the_way_to_tocsin_and_back(site):
         path.write_text(originals[path])
     site.reload("g1")
     site.expect(OLD, "RestoringStorage", "RestoringWeb")
+    site.expect(NEW, "TrialStorage")
     assert re.search(r"A trial policy.* applies to teams? (?!.*storage).*web", c.tocsinctl("status", check=False).stdout)
     site.fire("Removing")
     emptied = {r["name"]: r for r in example("alertmanager.yml")["receivers"]}
