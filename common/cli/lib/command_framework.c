@@ -153,6 +153,26 @@ static const struct cli_command *find_group_default(const struct line *l)
     return NULL;
 }
 
+/* Accepts "list" for the commands that list things under another name. */
+static bool apply_alias(struct line *l, const char *name)
+{
+    static const struct {
+        const char *alias, *name;
+    } aliases[] = {{"heartbeats list", "heartbeats"},
+                   {"oncall list", "oncall"},
+                   {"schedule list", "schedule show"},
+                   {"sites list", "sites"},
+                   {"teams list", "teams"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(aliases); i++) {
+        if (strcmp(name, aliases[i].alias) == 0) {
+            (void)snprintf(l->name, sizeof(l->name), "%s", aliases[i].name);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Appends `word` to the name and returns true if the result is a command name or the leading words
  * of one. */
 static bool extend_name(struct line *l, const char *word)
@@ -169,7 +189,7 @@ static bool extend_name(struct line *l, const char *word)
             return true;
         }
     }
-    return false;
+    return apply_alias(l, longer);
 }
 
 /* Recognizes --help, -h and --version in any option position, and "help" and "version" in place of

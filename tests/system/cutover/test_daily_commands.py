@@ -24,6 +24,12 @@ def d(tmp_path_factory):
         d.receiver.close()
 
 
+@pytest.mark.parametrize(("alias", "command"), [("teams list", "teams"), ("schedule list", "schedule show")])
+def test_list_is_accepted(d, alias, command):
+    text = d.tocsinctl(*alias.split()).stdout
+    assert "storage" in text and text == d.tocsinctl(*command.split()).stdout
+
+
 def test_explain_shows_the_current_state_after_a_silence(d):
     def explain():
         return d.tocsinctl("explain", "Slow", f"--alertmanager.url={d.url('fra1/e1')}").stdout
