@@ -189,6 +189,7 @@ paths:
         - $ref: "#/components/parameters/urgency"
         - $ref: "#/components/parameters/incidentOrder"
         - $ref: "#/components/parameters/incidentOffset"
+        - {name: since, in: query, description: Omits the incidents that were resolved before this time., schema: *time}
         - {name: subteams, in: query, description: Extends `team` to its subteams., schema: *boolean}
         - name: mine
           in: query

@@ -4,6 +4,7 @@
 #include "common/cli/incidents/incident_text.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
+#include "common/cli/lib/time_args.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -121,21 +122,39 @@ static void warn_of_ignored_options(const struct cli_args *a, struct json_object
         cli_warn("an edge ignores --mine and --subteams");
 }
 
+static void warn_of_ignored_since(struct json_object *list, struct go_time since)
+{
+    JSON_EACH (list, it) {
+        if (str_eq_c(am_text_of(it.o, "state"), "resolved") &&
+            am_time_of(it.o, "resolved_at").sec < since.sec) {
+            cli_warn(
+                "this node has ignored --since, because it is an edge or runs an older release");
+            return;
+        }
+    }
+}
+
 static int run_list(const struct cli_args *a)
 {
     struct json_object *list = NULL;
     struct cli_response response CLEARED_RESPONSE = {0};
     struct cli_http http;
     struct buf path CLEARED = BUF_EMPTY;
+    struct go_time since = go_time_zero();
     struct err err;
 
+    if (time_option(a, (struct time_context){.flag = "since", .past = true}, &since, &err) < 0)
+        return cli_fail("%s", err.text);
     buf_add_fmt(&path, API);
+    if (cli_get(a, "since") != NULL)
+        cli_path_add_param(&path, "since", cli_rfc3339(since));
     for (size_t i = 0; i < ARRAY_SIZE(list_parameters); i++)
         cli_path_add_param(&path, list_parameters[i].parameter, list_parameter_value(a, i));
     if (cli_http_open(a, &http, &err) < 0 || cli_http_get(&http, path.p, &response, &err) < 0 ||
         json_get_array(response.json, "incidents", &list, &err) < 0)
         return cli_fail("%s", err.text);
     warn_of_ignored_options(a, response.json);
+    warn_of_ignored_since(list, since);
     if (http.json)
         objects_print_json(&response);
     else
@@ -234,6 +253,9 @@ static const struct cli_option list_options[] = {
     {.name = "mine",
      .help = "Show only incidents that paged you, that you acknowledged, or that you were asked to "
              "respond to"},
+    {.name = "since",
+     .value = "TIME",
+     .help = "Omit incidents that were resolved before this time, or a duration ago such as 7d"},
     {.name = "urgency", .value = "URGENCY", .help = "Filter by urgency: high or low"},
     {.name = "search",
      .value = "WORDS",

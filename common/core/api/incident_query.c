@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/api/http_params.h"
 
@@ -22,7 +23,10 @@ static int check_choices(const struct incident_query *q, struct str order, struc
 static int parse_range(const struct http_params *p, struct incident_query *ret, struct err *err)
 {
     struct str limit = http_param_get(p, "limit"), offset = http_param_get(p, "offset");
+    struct str since = http_param_get(p, "since");
 
+    if (since.n > 0 && time_parse(since, &ret->since_wall_ms, NULL) < 0)
+        return err_set(err, -EINVAL, "\"since\" must be a time in RFC 3339 format");
     if (limit.n > 0 &&
         (!str_to_u64(limit, &ret->limit) || ret->limit == 0 || ret->limit > INCIDENT_LIMIT_MAX))
         return err_set(err, -EINVAL, "\"limit\" must be a number from 1 to %d", INCIDENT_LIMIT_MAX);

@@ -16,6 +16,7 @@ struct incident_query {
     struct str folded_under;
     bool mine, subteams, by_priority, fold, permissions;
     bool hides_suppressed;
+    int64_t since_wall_ms; /* Incidents that were resolved earlier are omitted. 0 if not set. */
     uint64_t offset;
     uint64_t limit; /* 0 if the request has no limit. */
 };

@@ -132,6 +132,8 @@ static bool matches_search(const struct incident *i, const struct incident_query
 static bool matches(const struct global *g, const struct incident *i,
                     const struct incident_query *q, struct str user, struct buf *text)
 {
+    if (i->resolved && i->resolved_wall_ms < q->since_wall_ms)
+        return false;
     return (q->team.n == 0 || matches_team(i, q)) &&
            (q->site.n == 0 || incident_has_site(i, q->site)) &&
            (!q->mine || involves_user(i, user)) &&

@@ -1,10 +1,12 @@
 """Commands that people try first in daily use, also while a global node is down."""
 
+import json
 import os
 
 import pytest
 from cluster import Receiver, free_port_base, wait_for
 from switched import ALERTMANAGER_YML, FEDERATION, GLOBAL_YML, Switched
+from web_company import moment
 
 
 @pytest.fixture(scope="module")
@@ -40,3 +42,18 @@ def test_explain_shows_the_current_state_after_a_silence(d):
     wait_for("the page", 90, lambda: "was paged at" in explain(), every=0.3)
     answer = explain().split("\n\n")[0]
     assert "which has no integrations" in answer and "suppressed" not in answer and "silence expire" not in answer
+
+
+def test_since_omits_only_incidents_that_were_resolved_earlier(d):
+    def titles(*args):
+        return {i["title"] for i in json.loads(d.tocsinctl("incidents", "list", "--team=storage", "-o", "json", *args).stdout)["incidents"]}
+
+    for name in "Open", "Resolved":
+        d.fire("fra1", name, {"startsAt": moment(-60)}, team="storage", severity="page")
+    wait_for("the incidents", 60, lambda: len(titles()) == 2)
+    d.fire("fra1", "Resolved", {"startsAt": moment(-60), "endsAt": moment(-1)}, team="storage", severity="page")
+    wait_for("the resolve", 90, lambda: titles("--state=resolved"), every=0.3)
+    assert titles("--since", "7d") == {"Open", "Resolved"}
+    assert titles("--since", moment(5)) == {"Open"}
+    assert "--since" in d.tocsinctl("incidents", "list", "--since=soon", check=False).stderr
+    assert d.ask("g1", "/api/v1/incidents?since=soon")[0] == 400
