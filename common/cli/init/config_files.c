@@ -374,6 +374,10 @@ void init_watchdog_rules_yml(struct buf *b)
 
 void init_tocsinctl_yml(struct buf *b, const struct plan *p, const char *directory)
 {
+    struct buf urls CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < p->globals_n; i++)
+        buf_add_fmt(&urls, "%s%s", i > 0 ? "," : "", plan_web_url(p, &p->globals[i]));
     buf_add_fmt(b,
                 "# Default options for tocsinctl. To use them without the wrapper script, copy "
                 "this file to\n"
@@ -382,7 +386,7 @@ void init_tocsinctl_yml(struct buf *b, const struct plan *p, const char *directo
                 "global.url: %s\n"
                 "user: %s\n"
                 "password-file: %s\n",
-                plan_web_url(p, &p->edges[0]), plan_web_url(p, &p->globals[0]), quoted(p, p->user),
+                plan_web_url(p, &p->edges[0]), urls.p, quoted(p, p->user),
                 quoted(p, arena_fmt(p->arena, "%s/config/password", directory).p));
     if (!p->local)
         buf_add_fmt(b, "ca: %s\n", quoted(p, arena_fmt(p->arena, "%s/pki/ca.pem", directory).p));

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/text/search.h"
+#include "common/cli/lib/global_urls.h"
 #include "common/cli/lib/http_config_file.h"
 #include "common/cli/lib/option_defaults.h"
 #include "common/cli/lib/table.h"
@@ -131,12 +132,23 @@ static const char *server_url(const struct cli_args *a)
 }
 
 /* The login for the global tier must never be sent to an edge. */
-static int use_global_login(const struct cli_args *a, struct cli_http *h, bool is_global_url,
-                            struct err *err)
+static int set_server(const struct cli_args *a, struct cli_http *h, const char *url,
+                      struct str config_file, struct err *err)
 {
-    if (is_global_url)
-        return cli_http_use_saved_login(a, h, err);
-    return h->user == NULL ? cli_http_use_login_if_global(a, h, err) : 0;
+    /* Unlike amtool, we accept a URL without a scheme, such as "localhost:9093". */
+    struct str full = arena_fmt(h->arena, "%s%s", strstr(url, "://") != NULL ? "" : "http://", url);
+    bool is_global = url != cli_get(a, "alertmanager.url");
+
+    if (is_global && config_file.n == 0)
+        return cli_http_use_global(a, h, full, err);
+    if (cli_http_set_url(h, is_global ? global_urls_next(&full) : full, err) < 0)
+        return err_wrap(err, "invalid --%s.url \"%s\"", is_global ? "global" : "alertmanager", url);
+    if (config_file.n == 0)
+        return h->user == NULL ? cli_http_use_login_if_global(a, h, err) : 0;
+    if (h->user != NULL)
+        return err_set(err, -EINVAL,
+                       "basic authentication and http.config.file are mutually exclusive");
+    return http_file_load(config_file.p, h, err);
 }
 
 int am_connect(const struct cli_args *a, struct am *am, bool check_version, struct err *err)
@@ -156,24 +168,11 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
                               : "required flag --alertmanager.url not provided");
     h->arena = am->arena;
     h->follow = true;
-    /* Unlike amtool, we accept a URL without a scheme, such as "localhost:9093". */
-    if (cli_http_set_url(
-            h, arena_fmt(am->arena, "%s%s", strstr(url, "://") != NULL ? "" : "http://", url),
-            err) < 0)
-        return err_wrap(err, "invalid --%s.url \"%s\"", global ? "global" : "alertmanager", url);
     if (cli_http_timeout(cli_get(a, "timeout"), &h->timeout_ms, err) < 0)
         return err->code;
     h->verbose = cli_on(a, "verbose");
     h->deadline_mono_ms = clock_mono_ms() + h->timeout_ms;
-    if (file != NULL && file[0] != '\0') {
-        if (h->user != NULL)
-            return err_set(err, -EINVAL,
-                           "basic authentication and http.config.file are mutually exclusive");
-        if (http_file_load(file, h, err) < 0)
-            return err->code;
-    }
-    if ((file == NULL || file[0] == '\0') &&
-        use_global_login(a, h, url != cli_get(a, "alertmanager.url"), err) < 0)
+    if (set_server(a, h, url, str_from(file), err) < 0)
         return err->code;
     if (check_version && cli_on(a, "version-check")) {
         struct cli_response status CLEARED_RESPONSE = {0};

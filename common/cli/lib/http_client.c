@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
+#include "common/cli/lib/global_urls.h"
 #include "common/cli/lib/option_defaults.h"
 #include "common/cli/lib/table.h"
 #include "common/io/sys/clock_and_entropy.h"
@@ -20,7 +21,9 @@
 #define PASSWORD_BYTES_MAX KIB(4)
 
 const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N] = {
-    {.name = "global.url", .value = "URL", .help = "URL of a global node, such as https://g1:9193"},
+    {.name = "global.url",
+     .value = "URL",
+     .help = "URL of a global node, such as https://g1:9193, or a comma-separated list"},
     {.name = "user", .letter = 'u', .value = "NAME", .help = "User name for basic authentication"},
     {.name = "password-file",
      .value = "FILE",
@@ -189,15 +192,13 @@ static int apply_credentials(const struct cli_args *a, struct cli_http *h, struc
     return 0;
 }
 
-int cli_http_connect(const struct cli_args *a, struct cli_http *h, struct err *err)
+int cli_http_connect_for_login(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
     const char *url = find_url(a), *timeout = cli_get(a, "timeout");
 
     *h = (struct cli_http){.arena = cli_arena()};
     if (url == NULL)
         return err_set(err, -EINVAL, CLI_HTTP_NO_GLOBAL);
-    if (cli_http_set_url(h, str_from(url), err) < 0)
-        return err_wrap(err, "invalid global node URL");
     if (cli_http_timeout(timeout, &h->timeout_ms, err) < 0)
         return err->code;
     h->tls.ca = cli_get(a, "ca");
@@ -205,7 +206,25 @@ int cli_http_connect(const struct cli_args *a, struct cli_http *h, struct err *e
     h->tls.key = cli_get(a, "key");
     if ((h->tls.cert == NULL) != (h->tls.key == NULL))
         return err_set(err, -EINVAL, "--cert and --key must be used together");
+    if (global_urls_choose(h, str_from(url), err) < 0)
+        return err_wrap(err, "invalid global node URL");
     return apply_credentials(a, h, err);
+}
+
+int cli_http_connect(const struct cli_args *a, struct cli_http *h, struct err *err)
+{
+    int rc = cli_http_connect_for_login(a, h, err);
+
+    if (rc == 0)
+        global_urls_choose_in_session(a, h);
+    return rc;
+}
+
+static void use_saved_tls(const struct cli_args *a, struct cli_http *h)
+{
+    h->tls.ca = find_setting(a, "ca");
+    h->tls.cert = find_setting(a, "cert");
+    h->tls.key = find_setting(a, "key");
 }
 
 int cli_http_use_saved_login(const struct cli_args *a, struct cli_http *h, struct err *err)
@@ -213,9 +232,7 @@ int cli_http_use_saved_login(const struct cli_args *a, struct cli_http *h, struc
     const char *password_file = find_setting(a, "password-file");
     int rc;
 
-    h->tls.ca = find_setting(a, "ca");
-    h->tls.cert = find_setting(a, "cert");
-    h->tls.key = find_setting(a, "key");
+    use_saved_tls(a, h);
     if (h->user != NULL)
         return 0;
     h->user = find_setting(a, "user");
@@ -227,15 +244,36 @@ int cli_http_use_saved_login(const struct cli_args *a, struct cli_http *h, struc
     return rc;
 }
 
+int cli_http_use_global(const struct cli_args *a, struct cli_http *h, struct str urls,
+                        struct err *err)
+{
+    use_saved_tls(a, h);
+    if (global_urls_choose(h, urls, err) < 0)
+        return err_wrap(err, "invalid global node URL");
+    if (cli_http_use_saved_login(a, h, err) < 0)
+        return err->code;
+    global_urls_choose_in_session(a, h);
+    return 0;
+}
+
+static bool is_listed(const struct cli_http *h, struct str urls)
+{
+    struct cli_http listed = {.arena = h->arena};
+
+    while (cli_http_set_url(&listed, global_urls_next(&urls), NULL) == 0) {
+        if (strcmp(listed.url, h->url) == 0)
+            return true;
+    }
+    return false;
+}
+
 int cli_http_use_login_if_global(const struct cli_args *a, struct cli_http *h, struct err *err)
 {
     const char *url = getenv("TOCSIN_GLOBAL_URL");
-    struct cli_http global = {.arena = h->arena};
 
     if (url == NULL)
         url = find_setting(a, "global.url");
-    if (url != NULL && cli_http_set_url(&global, str_from(url), NULL) == 0 &&
-        strcmp(global.url, h->url) == 0 && use_default_token(a, h, err) < 0)
+    if (is_listed(h, str_from(url)) && use_default_token(a, h, err) < 0)
         return err->code;
     use_session(h, NULL);
     return 0;
@@ -254,9 +292,7 @@ int cli_http_open_with_edge(const struct cli_args *a, const struct cli_http *edg
         return err_set(err, -ENOENT,
                        "no global node URL is configured; use --global.url or set global.url in "
                        "~/.config/tocsin/tocsinctl.yml");
-    if (cli_http_set_url(&h, str_from(url), err) < 0)
-        return err_wrap(err, "invalid global node URL");
-    if (cli_http_use_saved_login(a, &h, err) < 0)
+    if (cli_http_use_global(a, &h, str_from(url), err) < 0)
         return err->code;
     *ret = h;
     return 0;

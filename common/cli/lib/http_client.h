@@ -67,6 +67,9 @@ struct cli_response {
 MUST_CHECK int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err);
 /* Like cli_http_open, for a command that interprets --output itself. */
 MUST_CHECK int cli_http_connect(const struct cli_args *a, struct cli_http *h, struct err *err);
+/* Like cli_http_connect, but does not switch to another node of a saved session. */
+MUST_CHECK int cli_http_connect_for_login(const struct cli_args *a, struct cli_http *h,
+                                          struct err *err);
 /* Validates --output for a command of the global API, and applies it. */
 MUST_CHECK int cli_http_set_output(const struct cli_args *a, struct cli_http *h, struct err *err);
 /* Returns whether the URL of a global node is set in any of these places. */
@@ -109,6 +112,9 @@ void cli_add_json(struct buf *b, struct json_object *v);
  * tocsinctl.yml or a saved session. A password in the URL takes precedence. */
 MUST_CHECK int cli_http_use_saved_login(const struct cli_args *a, struct cli_http *h,
                                         struct err *err);
+/* Chooses one of the URLs (global_urls.h), and calls cli_http_use_saved_login. */
+MUST_CHECK int cli_http_use_global(const struct cli_args *a, struct cli_http *h, struct str urls,
+                                   struct err *err);
 /* For a URL that may belong to an edge, and a client without credentials. Uses the API token only
  * if h->url is the configured global URL, and a session only if it was saved for h->url. */
 MUST_CHECK int cli_http_use_login_if_global(const struct cli_args *a, struct cli_http *h,

@@ -140,7 +140,7 @@ static int run_login(const struct cli_args *a)
     bool sso = false;
     int rc;
 
-    if (cli_http_connect(a, &h, &err) < 0)
+    if (cli_http_connect_for_login(a, &h, &err) < 0)
         return cli_fail("%s", err.text);
     node = anonymous(&h);
     rc = offers_sso(&node, &sso, &err);
@@ -221,7 +221,7 @@ static int run_logout(const struct cli_args *a)
     struct cli_http h;
     struct err err;
 
-    if (cli_http_connect(a, &h, &err) < 0 || log_out(&h, cli_on(a, "all"), &err) < 0)
+    if (cli_http_connect_for_login(a, &h, &err) < 0 || log_out(&h, cli_on(a, "all"), &err) < 0)
         return cli_fail("%s", err.text);
     return 0;
 }

@@ -2,6 +2,8 @@
 
 import json
 import os
+import signal
+import subprocess
 
 import pytest
 from cluster import Receiver, free_port_base, wait_for
@@ -57,3 +59,29 @@ def test_since_omits_only_incidents_that_were_resolved_earlier(d):
     assert titles("--since", moment(5)) == {"Open"}
     assert "--since" in d.tocsinctl("incidents", "list", "--since=soon", check=False).stderr
     assert d.ask("g1", "/api/v1/incidents?since=soon")[0] == 400
+
+
+def test_commands_use_another_node_while_the_first_is_down(d, tmp_path):
+    def run(urls, *args):
+        return subprocess.run([d.program("tocsinctl"), *args], env={"HOME": str(tmp_path), "TOCSIN_GLOBAL_URL": urls}, capture_output=True,
+                              text=True, timeout=120, check=False)
+
+    def assert_switches(urls, *args):
+        done = run(urls, *args)
+        assert done.returncode == 0 and f"so the command uses {d.url('g2')}\n" in done.stderr, done.stderr
+
+    first, both = d.url("g1"), ", ".join(d.global_url(name, credentials=True) for name in d.globals)
+    assert run(first, "login", "--user=demo", "--password-file", d.path("password")).returncode == 0
+    assert run(both.replace("demo@", "a,b@"), "teams").stderr.count("authentication failed") == 1
+    d.processes["g1"].send_signal(signal.SIGSTOP)
+    try:
+        assert_switches(both, "teams")
+    finally:
+        d.kill("g1")
+    for urls in both, first:
+        for command in ("incidents list", "oncall", "report", "silence query --all-sites", "explain Slow",
+                        "maintenance add a=b -d 1h -c Test"):
+            assert_switches(urls, *command.split())
+    assert run(both, "teams", "--global.url", first).returncode == 1
+    d.kill("g2")
+    assert str(d.port("g1/web")) in run(both, "teams").stderr
