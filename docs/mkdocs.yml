@@ -44,6 +44,7 @@ nav:
       - on-call/silences.md
       - on-call/shifts.md
       - on-call/explain.md
+      - on-call/profile.md
       - on-call/test-page.md
   - Teams:
       - team-leads/teams.md

@@ -19,6 +19,8 @@ static const struct cli_table *const tables[] = {
     &cli_status,
     &cli_sites_and_teams,
     &cli_schedules,
+    &cli_people,
+    &cli_profile,
     &cli_test_page,
     &cli_simulate,
     &cli_digests,

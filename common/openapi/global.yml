@@ -1246,6 +1246,83 @@ paths:
                 required: [v, users, matching, limit]
                 properties: {v: *v, matching: *integer, limit: *integer, users: {type: array, items: *person}}
         400: *error
+  /api/v1/users/{name}/profile:
+    get:
+      operationId: getUserSettings
+      tags: [Sites and teams]
+      summary: Get a user's editable settings
+      description: Only the user and the admins of the root team see the values of contacts. To change a setting, save an edit.
+      x-permission: view
+      parameters: *user_in_path
+      responses:
+        <<: *rejections
+        200:
+          description: The settings, and the receivers that the user can choose.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, name, full_name, time_zone, notify, contacts, rules, receivers, denied]
+                properties:
+                  v: *v
+                  name: *text
+                  default_time_zone: *text
+                  can_skip_confirmation: *boolean
+                  full_name: &user_setting
+                    type: object
+                    properties: &user_setting_members
+                      kind: *text
+                      name: *text
+                      setting: *text
+                      version: *text
+                      file: *text
+                      value: {description: The active value.}
+                      file_value: {description: The value that applies after a reset.}
+                      edit:
+                        type: object
+                        properties: {author: *text, edited_at: *text, state: *text, file_changed: *boolean, warning: *text}
+                  time_zone: *user_setting
+                  notify: *user_setting
+                  contacts:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        <<: *user_setting_members
+                        key: *text
+                        format: {type: string, enum: [phone, email, text]}
+                        visible: *boolean
+                        locked: {type: string, description: Why the contact can be changed only in the files.}
+                        receivers: *texts
+                  rules: &user_rules
+                    type: array
+                    items: {type: object, properties: {receiver: *text, after_ms: *integer, low_urgency: *boolean}}
+                  file_rules: *user_rules
+                  receivers: {type: array, items: {type: object, properties: {name: *text, missing_contact: *text}}}
+                  denied: {type: object, properties: {save: *text, reset: *text}}
+        404: *error
+  /api/v1/users/{name}/contact-code:
+    post:
+      operationId: sendContactCode
+      tags: [Sites and teams]
+      summary: Send a test page with a code to a new contact
+      description: >-
+        Requires a login. Check `accepted`, and then save the edit of the contact with `code`, at any node. A code is valid for 15 to 30
+        minutes. In one hour, a node sends 10 codes for each user and 300 in total, and allows 10 wrong codes for each user.
+      x-permission: own_user
+      parameters: *user_in_path
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [key, value]
+              properties:
+                key: *text
+                value: *text
+                receiver: {type: string, description: The receiver that sends the code. The default is the first one that uses the contact.}
+      responses: {<<: *rejections, 200: *test_results, 400: *error, 404: *error, 409: *error, 503: *error}
   /api/v1/full-names:
     get:
       operationId: listFullNames

@@ -23,6 +23,8 @@ export const ACTION_GROUPS = [
     login: "Log in",
     logout: "Log out",
     "digest.ack": "Acknowledge digest",
+    "contact.send_code": "Send code to new contact",
+    "contact.skip_confirmation": "Save contact without code",
     "page.test": "Send test page",
     "phone.opt_out": "Opt out of text messages",
     "phone.opt_in": "Opt in to text messages",

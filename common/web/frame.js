@@ -13,7 +13,7 @@ const NAVIGATION = edge ? [
 ] : [
   ["home", "Home", "home", "o"], ["incidents", "Incidents", "bell", "i"], ["alerts", "Alerts", "pulse", "a"], ["silences", "Silences", "muted", "s"],
   "On call", ["schedules", "Schedules", "calendar", "c"], ["teams", "Teams", "people", "m"], ["people", "People", "contact", "w"],
-  ["reports", "Reports", "chart", "p"],
+  ["reports", "Reports", "chart", "p"], ["profile", "My profile", "user", "u"],
   "System", ["sites", "Sites", "server", "d"], ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
 ];
 // Selects the main link of each list item.

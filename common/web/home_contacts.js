@@ -15,9 +15,15 @@ const TEST_TIMEOUT_MS = 40000; // The node waits up to 20 seconds for the receiv
 /** @type {{user: string, running?: boolean, error?: string}} The latest request from this tab. The node has the results. */
 let request = { user: "" };
 
-async function requestTestPage() {
-  const response = await send("api/v1/test-page", { method: "POST" }, timeoutSignal(TEST_TIMEOUT_MS));
+/**
+ * @param {string} path
+ * @param {object} body
+ * @returns {Promise<TestResult[]>}
+ */
+export async function requestTestPage(path, body) {
+  const response = await send(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }, timeoutSignal(TEST_TIMEOUT_MS));
   if (!response.ok) throw new ApiError(response.status, (await response.json().catch(() => ({}))).error || `HTTP ${response.status}`);
+  return (await response.json()).results;
 }
 
 /**
@@ -28,7 +34,7 @@ async function runTest(user) {
   if (request.running) return;
   request = { user, running: true };
   refreshView();
-  request = await requestTestPage().then(() => ({ user }), e => ({ user, error: e.message }));
+  request = await requestTestPage("api/v1/test-page", {}).then(() => ({ user }), e => ({ user, error: e.message }));
   refreshView();
 }
 
@@ -100,18 +106,22 @@ function confirmForm(user) {
   return form;
 }
 
-/** @param {Profile} me */
-export async function contactsPanel(me) {
+/**
+ * @param {Profile} me
+ * @param {boolean} [inProfile]
+ */
+export async function contactsPanel(me, inProfile = false) {
   const state = request.user === me.name ? request : { user: me.name };
   /** @type {{results: TestResult[]}} */
   const { results } = await callApi("api/v1/test-page");
   const numbers = [...new Set(me.notification_rules.flatMap(rule => rule.methods).map(m => m.from).filter(number => number))];
-  return panel("My contact methods", [
+  return panel(inProfile ? "Test page" : "My contact methods", [
     me.warning && padded(banner("warning", `${me.warning}.`)),
     element("ul", { class: "plain", id: "contact-methods" }, ...me.notification_rules.map(rule => ruleLine(rule, results))),
     results.some(r => !isConfirmed(r)) ? confirmForm(me.name) : "",
     element("div", { id: "test-result", class: "panel-foot", role: "status" }, ...[testSummary(state, results)].filter(text => text)),
   ], element("div", { class: "contact-actions" },
+    inProfile ? "" : element("a", { class: "button", id: "edit-contacts", href: "#/profile" }, "Edit"),
     button("Phone setup", () => openPhoneSetup(numbers), { attributes: { id: "phone-setup", "aria-haspopup": "dialog" } }),
     button("Send test", () => runTest(me.name), { shape: "send", attributes: { id: "test-page" } })));
 }

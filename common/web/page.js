@@ -149,15 +149,15 @@ export async function send(path, request, patience = waiting.signal) {
 /**
  * Calls the API and returns the parsed JSON. Throws if the response is an error.
  * @param {string} path Relative to the interface's base URL.
- * @param {object} [body] If given, it is sent in a POST.
- * @param {string} [method] Method for a request without a body.
+ * @param {object} [body] If given, it is sent as JSON.
+ * @param {string} [method]
  * @returns {Promise<any>}
  */
-export async function callApi(path, body, method = "GET") {
+export async function callApi(path, body, method = body === undefined ? "GET" : "POST") {
   /** @type {Record<string, string>} */
   const headers = linkKey() ? { "Tocsin-Key": linkKey() } : {};
   if (body !== undefined) headers["Content-Type"] = "application/json";
-  const response = await send(path, { method: body === undefined ? method : "POST", headers, ...(body ? { body: JSON.stringify(body) } : {}) },
+  const response = await send(path, { method, headers, ...(body ? { body: JSON.stringify(body) } : {}) },
     body !== undefined || linkKey() ? timeoutSignal(TIMEOUT_MS) : undefined);
   const result = await response.text().then(parseJson).catch(() => ({}));
   if (response.status === 401 && !result.error) throw new ApiError(401, "Authentication failed. Log in with a valid username and password.");

@@ -7,7 +7,7 @@ import { badge, emptyState, facts, heading, padded, panel, personLink, searchBox
 /**
  * @typedef {{key: string, value: string}} Contact
  * @typedef {{name: string, full_name: string, time_zone: string, teams: string[], schedules: {name: string, on_call: boolean}[],
- *   contacts: Contact[], can_edit?: boolean}} Person
+ *   contacts: Contact[]}} Person
  */
 
 /**
@@ -78,13 +78,14 @@ export async function people(asked) {
  */
 export async function personView(name) {
   const id = encodeURIComponent(name);
-  /** @type {[Person, import("./home.js").Shifts]} */
-  const [p, { shifts }] = await Promise.all([callApi(`api/v1/users/${id}`), callApi(`api/v1/shifts?user=${id}`)]);
+  /** @type {[Person, import("./home.js").Shifts, import("./profile.js").Profile]} */
+  const [p, { shifts }, { denied }] = await Promise.all([callApi(`api/v1/users/${id}`), callApi(`api/v1/shifts?user=${id}`),
+    callApi(`api/v1/users/${id}/profile`)]);
   /** @type {[string, Node][]} */
   const contacts = p.contacts.map(c => [contactLabel(c.key), contactLink(c)]);
   document.title = p.full_name || p.name;
   return [heading(p.full_name || p.name, { parent: ["People", "#/people"],
-    actions: p.can_edit ? [element("a", { class: "button", id: "edit-profile", href: `#/profile/${id}` }, "Edit profile")] : [] }),
+    actions: !denied.save ? [element("a", { class: "button", id: "edit-profile", href: `#/profile/${id}` }, "Edit profile")] : [] }),
   element("div", { class: "grid" },
     panel("Details", [padded(facts([["Username", p.name], ...contacts, ["Time zone", p.time_zone || "Not set"],
       ["Teams", ...(p.teams.length ? commaList(p.teams.map(team => teamLink(team))) : ["None"])]]))], onCallBadge(p)),

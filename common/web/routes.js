@@ -8,6 +8,7 @@ import { home, incident } from "./incident.js";
 import { incidents } from "./incidents.js";
 import { element } from "./page.js";
 import { people, personView } from "./people.js";
+import { profileView } from "./profile.js";
 import { reports } from "./reports.js";
 import { schedule } from "./schedule.js";
 import { schedules } from "./schedules.js";
@@ -54,6 +55,8 @@ const ROUTES = [
   { name: "incidents", render: (a, { run }) => incident(a.id, run) },
 
   { name: "people", tier: "global", render: a => a.id ? personView(a.id) : people(a.asked) },
+
+  { name: "profile", tier: "global", render: a => profileView(a.id) },
 
   { name: "reports", tier: "global", refreshes: false, render: a => reports(a.asked) },
 

@@ -202,8 +202,11 @@ export async function openOverride(schedule, o, zone, opener) {
   returnFocus(box, opener);
 }
 
-/** @param {string} name */
-export async function openCalendar(name) {
+/**
+ * @param {string} name
+ * @param {"schedules" | "users"} [kind]
+ */
+export async function openCalendar(name, kind = "schedules") {
   const url = input("calendar-url", { readonly: "" }), result = element("span", { role: "status", class: "soft" });
   const copy = async () => {
     url.select();
@@ -211,10 +214,10 @@ export async function openCalendar(name) {
     const copied = await navigator.clipboard?.writeText(url.value).then(() => true, () => false) || document.execCommand("copy");
     result.textContent = copied ? "Copied" : "Copy the selected text manually.";
   };
-  const content = await callApi(`${schedulePath(name)}/calendar`).then(response => {
+  const content = await callApi(`api/v1/${kind}/${encodeURIComponent(name)}/calendar`).then(response => {
     url.value = new URL(response.url, location.origin).href;
     return [field("Calendar URL", url, "Add this URL to your calendar app. Keep it secret, because it works without logging in."),
       element("div", { class: "line" }, button("Copy", copy, { attributes: { id: "copy", class: "first" } }), result)];
   }, e => [banner("critical", reason(e))]);
-  if (!document.querySelector("dialog")) returnFocus(dialog("Subscribe to this schedule", content), "calendar");
+  if (!document.querySelector("dialog")) returnFocus(dialog(kind === "users" ? "Subscribe to shifts" : "Subscribe to this schedule", content), "calendar");
 }

@@ -1,4 +1,5 @@
 /* Swaps and absences, which the API stores as groups of overrides, and the warnings that precede saving them. */
+import { displayName } from "./names.js";
 import { callApi, element } from "./page.js";
 import { dateText, spanText, toLocal } from "./schedule_period.js";
 import { withInstants } from "./schedule_shifts.js";
@@ -66,11 +67,11 @@ export function openGroup(group, zone) {
   const isSwap = overrides.length === 2 && first?.user === second?.instead_of && first?.instead_of === second?.user;
   const kind = absence ? "absence" : isSwap ? "swap" : "overrides";
   /** @type {[string, string][]} */
-  const away = absence ? [["User", absence.user], ["Away", absenceText(group, zone)]] : [];
+  const away = absence ? [["User", displayName(absence.user)], ["Away", absenceText(group, zone)]] : [];
   const box = dialog(sentence(kind).slice(0, -1), [
-    facts([...away, ["Created by", group.by], ["Comment", group.comment || "None"]]),
+    facts([...away, ["Created by", displayName(group.by)], ["Comment", group.comment || "None"]]),
     element("ul", { class: "plain" }, ...withInstants(overrides).map(o => element("li", { class: "group-part" },
-      person(o.user), ` covers ${o.instead_of ? `for ${o.instead_of}` : "all shifts"} in ${o.schedule}`,
+      person(o.user), ` covers ${o.instead_of ? `for ${displayName(o.instead_of)}` : "all shifts"} in ${o.schedule}`,
       element("small", {}, o.from < o.until ? spanText(o, zone) : "invalid time")))),
     ...removedBanners(group),
     ...(group.denied ? [banner("info", sentence(group.denied))] : []),

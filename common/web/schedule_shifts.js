@@ -1,4 +1,5 @@
 /* The shifts and overrides that the schedules API returns, and how all schedule views describe them. */
+import { displayName } from "./names.js";
 import { element } from "./page.js";
 import { spanText, timeText } from "./schedule_period.js";
 import { badge, person, withDistinctHues } from "./ui.js";
@@ -48,7 +49,7 @@ export const overlaps = (a, b) => a.from < b.until && b.from < a.until;
 
 /** @param {OnCall} s */
 export function namesText(s) {
-  return s.users.join(", ") || (s.intended_gap ? "Intended gap" : "No one on call");
+  return s.users.map(displayName).join(", ") || (s.intended_gap ? "Intended gap" : "No one on call");
 }
 
 /**
@@ -62,12 +63,12 @@ export function shiftTimes(s, zone) {
 
 /** @param {OnCall} s */
 export function replacedText(s) {
-  return s.replaced ? `instead of ${s.replaced.join(", ")}` : "";
+  return s.replaced ? `instead of ${s.replaced.map(displayName).join(", ")}` : "";
 }
 
 /** @param {Override} o */
 export function coverageText(o) {
-  return o.instead_of ? `${o.swap ? "swaps with" : "covers for"} ${o.instead_of}${o.away ? ", who is away" : ""}` : "covers all shifts";
+  return o.instead_of ? `${o.swap ? "swaps with" : "covers for"} ${displayName(o.instead_of)}${o.away ? ", who is away" : ""}` : "covers all shifts";
 }
 
 /**

@@ -1,6 +1,7 @@
 /* Draws shifts as colored blocks on a time axis. Positions are proportional to elapsed time, so a day with a daylight saving
  * change is narrower or wider than the others. */
 import { now } from "./clock.js";
+import { displayName } from "./names.js";
 import { element } from "./page.js";
 import { HOUR_MS, clockText, dateText, spanText } from "./schedule_period.js";
 import { coverageText, namesText, overlaps, replacedText, shiftTimes, withInstants } from "./schedule_shifts.js";
@@ -132,7 +133,7 @@ function overrideTracks(overrides, period, on) {
   /** @type {[Span, HTMLElement][][]} */
   const lanes = [[]];
   for (const o of overrides) {
-    const text = `${o.user} ${coverageText(o)}: ${spanText(o, period.zone)}${o.removed_users ? " (no effect, user removed)" : ""}`;
+    const text = `${displayName(o.user)} ${coverageText(o)}: ${spanText(o, period.zone)}${o.removed_users ? " (no effect, user removed)" : ""}`;
     const e = block("button", { users: o.swap ? [o.user, o.instead_of || ""] : [o.user] },
       { type: "button", id: `override-${o.id}`, title: text, "aria-label": text });
     const lane = lanes.find(one => (one.at(-1)?.[0].until ?? 0) <= o.from);

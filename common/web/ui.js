@@ -289,7 +289,7 @@ export function dialog(title, content, submit) {
     button(submit ? "Cancel" : "Close", () => box.close(), { attributes: { id: "dialog-close" } }),
     ...(submit ? [element("button", { type: "submit", id: "dialog-submit", class: "first" }, submit.text)] : [])));
   const box = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-labelledby": "dialog-title" }, element("h1", { id: "dialog-title" }, title), form));
-  const close = () => box.close();
+  const close = () => box.close(), opener = document.activeElement?.id || "";
   form.addEventListener("submit", async event => {
     event.preventDefault();
     if (form.hasAttribute("aria-busy")) return;
@@ -307,6 +307,7 @@ export function dialog(title, content, submit) {
   });
   box.addEventListener("close", () => {
     box.remove();
+    if (document.activeElement === document.body) document.getElementById(opener)?.focus(); // A refresh has replaced the button.
     removeEventListener("hashchange", close);
   });
   addEventListener("hashchange", close);

@@ -27,6 +27,7 @@ reopen_window: 10s
 receivers:
   - {name: sre-pager, webhook_configs: [{url: "@RECEIVER@/sre-pager"}]}
   - {name: phone, webhook_configs: [{url: "@RECEIVER@/phone/{{ .User.phone }}"}]}
+profiles: {contacts: [phone], visible_contacts: [phone], phone_prefixes: ["+"]}
 users:
   - {name: ann, contacts: {phone: "1001"}, notify: [{receiver: phone}]}
   - {name: bob, contacts: {phone: "1002"}, notify: [{receiver: phone}]}

@@ -68,6 +68,7 @@
 #include "global/core/paging/shift_watch.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/preview/simulate_api.h"
+#include "global/core/profiles/contact_codes.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
@@ -638,6 +639,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->alerts_api = alerts_api_new();
     m->simulations = simulations_new();
     m->test_pages = test_pages_new();
+    m->contact_codes = contact_codes_new();
     m->alerts_view = alerts_view_new();
 }
 
@@ -651,6 +653,7 @@ static void free_modules(struct global *g)
     alerts_view_free(g);
     alerts_api_free(g);
     test_pages_free(g);
+    contact_codes_free(node_modules(g)->contact_codes);
     simulations_free(g);
     bulk_actions_free(g);
     oidc_exchanges_free(g);

@@ -29,7 +29,7 @@ COMPONENTS = {
     "edge/core": (SHARED, "config node spool uplink alerts cluster roster standby relay standby_api health senders sender_alerts api ."),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall edits silences incident firings "
                              "paging inhibition rosters "
-                             "handover lifecycle standby health status federation webhooks preview report listing directory access "
+                             "handover lifecycle standby health status federation webhooks preview report listing directory access profiles "
                              "schedules edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),

@@ -116,6 +116,21 @@ static void add_integration(struct buf *b, const struct plan *p, enum receiver_u
     buf_add_str(b, STR("        send_resolved: true\n"));
 }
 
+static void add_profiles(struct buf *b, const struct plan *p)
+{
+    const char *at = p->contact == CONTACT_EMAIL ? strrchr(p->address, '@') : NULL;
+
+    buf_add_fmt(b,
+                "\n"
+                "# What users can choose in their profiles, and what their colleagues see.\n"
+                "profiles:\n"
+                "  contacts: [email, ntfy, phone]\n"
+                "  visible_contacts: [email, phone]\n"
+                "  email_domains: [%s]\n"
+                "  phone_prefixes: [] # For example, [\"+1\", \"+49\"].\n",
+                at != NULL ? quoted(p, at + 1) : "");
+}
+
 static void add_people(struct buf *b, const struct plan *p)
 {
     const char *user = quoted(p, p->user);
@@ -234,6 +249,7 @@ void init_global_yml(struct buf *b, const struct plan *p)
     add_integration(b, p, FOR_USERS);
     add_people(b, p);
     add_rosters(b, p);
+    add_profiles(b, p);
     add_teams(b, p);
     add_access(b, p);
 }

@@ -99,7 +99,8 @@ static const struct {
 } sections[] = {
     {"Alerts and silences", "alert silence maintenance heartbeats sender"},
     {"Incidents", "incidents digest"},
-    {"Teams and on-call schedules", "teams oncall schedule test-page simulate plan report"},
+    {"Teams and on-call schedules",
+     "teams oncall schedule people profile test-page simulate plan report"},
     {"Status and troubleshooting",
      "status explain history audit duplicates latency compare-paging sites standby cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "

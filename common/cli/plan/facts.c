@@ -281,6 +281,7 @@ static void describe_user(struct builder *b, const struct person *p)
     commit(b, false, "notify");
     LABELS_EACH (&p->user.contacts, it)
         hide(b, arena_fmt(b->arena, "contact " STR_FMT, STR_ARG(it->name)).p, it->value);
+    show(b, "full_name", p->user.full_name);
     show(b, "time_zone", p->user.time_zone);
     add_set(b, p->logins.v, p->logins.n); /* Logins are usually email addresses. */
     commit(b, true, "logins");
@@ -467,6 +468,15 @@ static void describe_heartbeat(struct builder *b, const struct monitor_rule *m)
     commit(b, false, "labels");
 }
 
+static void describe_profiles(struct builder *b, const struct profiles_config *c)
+{
+    show_set(b, "profiles.contacts", c->contacts.v, c->contacts.n);
+    show_set(b, "profiles.visible_contacts", c->visible_contacts.v, c->visible_contacts.n);
+    show_set(b, "profiles.receivers", c->receivers.v, c->receivers.n);
+    show_set(b, "profiles.phone_prefixes", c->phone_prefixes.v, c->phone_prefixes.n);
+    show_set(b, "profiles.email_domains", c->email_domains.v, c->email_domains.n);
+}
+
 static void describe_settings(struct builder *b, const struct global_config *c)
 {
     begin_subject(b, FACT_SETTING, STR_EMPTY);
@@ -483,6 +493,7 @@ static void describe_settings(struct builder *b, const struct global_config *c)
     show_rosters(b, c);
     hide(b, "web_url", c->web_url);
     hide(b, "cluster.secret_file", c->secret_file);
+    describe_profiles(b, &c->profiles);
     hide_section(b, "snitch", &snitch_section, &c->snitch);
     hide_section(b, "pagerduty", &pagerduty_acks_section, &c->pagerduty);
     hide_section(b, "buttons", &buttons_section, &c->buttons);

@@ -10,6 +10,13 @@ receivers: # Every team can use these receivers.
   - name: email
     email_configs: [{to: "{{ .User.email }}", from: tocsin@example.org, smarthost: "smtp.example.org:587"}]
 
+# What users can choose in their profiles, and what their colleagues see.
+profiles:
+  contacts: [email, pushover]
+  visible_contacts: [email]
+  receivers: [email, push]
+  email_domains: [example.org]
+
 user_files: [users/*.yml] # Every team can page these users.
 
 escalation_policies:

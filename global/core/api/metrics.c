@@ -22,6 +22,7 @@
 #include "global/core/node/outboxes.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/preview/simulate_api.h"
+#include "global/core/profiles/contact_codes.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/rosters/rosters.h"
 #include "global/core/silences/silences.h"
@@ -69,6 +70,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     oncall_gaps_metrics(g, m);
     file_alarms_metrics(g, m);
     edit_table_metrics(g, m);
+    contact_codes_metrics(g, m);
     edit_sync_metrics(g, m);
     safety_net_metrics(g, m);
     status_metrics(g, m);

@@ -36,6 +36,8 @@
 #include "global/core/node/rejected_requests.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/preview/simulate_api.h"
+#include "global/core/profiles/contact_change.h"
+#include "global/core/profiles/settings_api.h"
 #include "global/core/schedules/overrides_api.h"
 #include "global/core/schedules/schedules_api.h"
 #include "global/core/status/requests.h"
@@ -176,6 +178,8 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/full-names", VIEW, "user.show", 0, people_list_full_names),
     ROUTE("GET", "/api/v1/users", VIEW, "user.show", 0, people_list),
     ROUTE("GET", "/api/v1/users/{name}", VIEW, "user.show", 0, people_show),
+    ROUTE("GET", "/api/v1/users/{name}/profile", VIEW, "user.show", 0, profile_settings_get),
+    ROUTE("POST", "/api/v1/users/{name}/contact-code", OWN_USER, "contact.send_code", ENDPOINT_SECRET_BODY, contact_code_post),
     ROUTE("GET", "/api/v2/alerts", VIEW, "alerts.list", 0, alerts_list),
     ROUTE("GET", "/api/v2/status", VIEW, "status.show", 0, status_show),
     ROUTE("GET", "/api/tocsin/v1/alerts", VIEW, "alerts.list", 0, alerts_view_get),

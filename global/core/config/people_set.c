@@ -1,5 +1,6 @@
 #include "global/core/config/people_set.h"
 
+#include "global/core/config/display_name.h"
 #include "global/core/config/people.h"
 
 #include <assert.h>
@@ -44,7 +45,7 @@ struct str people_set_names(const struct people_set *s, struct arena *a)
     for (size_t i = 0; i < s->n; i++) {
         if (i > 0)
             buf_add_str(&b, i + 1 < s->n ? STR(", ") : STR(" and "));
-        buf_add_str(&b, s->v[i]->user.name);
+        buf_add_str(&b, person_display_name(s->v[i]));
     }
     return buf_take(&b, a);
 }

@@ -22,5 +22,5 @@ bool people_set_has(const struct people_set *s, const struct person *p);
 bool people_set_equal(const struct people_set *a, const struct people_set *b);
 /* Returns the users who are in `a` but not in `b`. */
 struct people_set people_set_minus(const struct people_set *a, const struct people_set *b);
-/* Returns the names in the form "ann, bob and eve", or "" if the set is empty. */
+/* Returns the display names in the form "Ann Lee, bob and eve", or "" if the set is empty. */
 struct str people_set_names(const struct people_set *s, struct arena *a);

@@ -7,13 +7,14 @@
 #include "global/core/edits/check.h"
 #include "global/core/edits/setting_json.h"
 #include "global/core/node/node.h"
+#include "global/core/profiles/contact_change.h"
 
 #define PATH_PREFIX "/api/v1/edits/"
 #define BODY_BYTES_MAX (4 * EDIT_VALUE_BYTES_MAX)
 
 /* The checks that each kind of object needs in addition to those of the loader. */
 static edit_check *const checks[EDIT_KINDS] = {
-    [EDIT_USER] = NULL,
+    [EDIT_USER] = profile_check_edit,
 
     [EDIT_SCHEDULE] = NULL,
     [EDIT_TEAM] = NULL,

@@ -149,6 +149,7 @@ struct node_modules {
     struct alerts_api *alerts_api;
     struct simulations *simulations;
     struct test_pages *test_pages;
+    struct contact_codes *contact_codes;
     struct alerts_view *alerts_view;
 };
 

@@ -3,6 +3,7 @@
 #include "common/base/arrays.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/config/display_name.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
@@ -196,7 +197,8 @@ static void notify(const struct override_notices *n, struct global *g, const str
             .title = format_change(g, &all, schedule, n->arena),
             .schedule = schedule,
             .summary =
-                arena_fmt(n->arena, STR_FMT " %s %s.%s%s\n%s" STR_FMT, STR_ARG(n->by),
+                arena_fmt(n->arena, STR_FMT " %s %s.%s%s\n%s" STR_FMT,
+                          STR_ARG(user_display_name(node_config(g), n->by)),
                           n->canceled ? "canceled" : "created",
                           count > 1 ? "several schedule overrides" : "a schedule override",
                           comment[0] != '\0' ? " Comment: " : "", comment, count > 1 ? lines.p : "",

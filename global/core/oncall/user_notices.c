@@ -196,7 +196,7 @@ static void send_to(struct global *g, const struct user_notice_content *t, const
         return;
     }
     for (size_t i = 0; i < to->n; i++) {
-        if (!to->v[i].is_call)
+        if (t->integration != NULL ? t->integration == &to->v[i] : !to->v[i].is_call)
             add(g, t, p, to, i);
     }
 }
@@ -206,6 +206,8 @@ void user_notice_send(struct global *g, const struct user_notice_content *t, con
 {
     const struct receiver *to = t->is_urgent ? urgent_receiver(p) : quiet_receiver(p);
 
+    if (t->receiver != NULL)
+        to = t->receiver;
     if (to != NULL)
         send_to(g, t, p, to, out);
 }

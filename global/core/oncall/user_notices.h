@@ -52,6 +52,9 @@ struct user_notice_content {
     const struct user_notice_tracker *tracker; /* May be NULL. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */
     struct global_config *config;
+    /* If these are set, the notice uses only this integration, even if it makes a call. */
+    const struct receiver *receiver;
+    const struct receiver_integration *integration;
 };
 
 extern const struct outbox_kind user_notice_kind;

@@ -14,8 +14,7 @@
 
 /* ---- contact details in templates ---- */
 
-/* Advances *rest to the NAME of the next `.User.NAME`. Returns NAME, or "" if there is none. */
-static struct str next_contact(struct str *rest)
+struct str contact_next(struct str *rest)
 {
     size_t n = 0;
 
@@ -30,7 +29,7 @@ static struct str next_contact(struct str *rest)
 bool contact_is_used(struct str template, struct str name)
 {
     while (template.n > 0) {
-        if (str_eq(next_contact(&template), name))
+        if (str_eq(contact_next(&template), name))
             return true;
     }
     return false;
@@ -77,19 +76,26 @@ struct missing {
     struct str contact;
 };
 
+struct str contact_find_missing(struct str template, const struct person *p)
+{
+    while (template.n > 0) {
+        struct str name = contact_next(&template);
+        bool found = name.n == 0 || str_eq_c(name, "name");
+
+        LABELS_EACH (&p->user.contacts, it)
+            found = found || str_eq(it->name, name);
+        if (!found)
+            return name;
+    }
+    return STR_EMPTY;
+}
+
 static void find_missing(const struct config_field *field, struct str text, void *arg)
 {
     struct missing *m = arg;
 
-    while (field->rendering != CONFIG_LITERAL && text.n > 0 && m->contact.n == 0) {
-        struct str name = next_contact(&text);
-        bool found = str_eq_c(name, "name");
-
-        LABELS_EACH (&m->person->user.contacts, it)
-            found = found || str_eq(it->name, name);
-        if (!found)
-            m->contact = name;
-    }
+    if (field->rendering != CONFIG_LITERAL && m->contact.n == 0)
+        m->contact = contact_find_missing(text, m->person);
 }
 
 static struct str phone_problem(const struct global *g, const struct receiver *r,

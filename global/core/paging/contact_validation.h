@@ -11,6 +11,10 @@ struct person;
 struct receiver;
 struct receiver_integration;
 
+/* Advances *rest to the NAME of the next `.User.NAME`. Returns NAME, or "" if there is none. */
+struct str contact_next(struct str *rest);
+/* Returns the key of a contact that the template uses and the person lacks, or "". */
+struct str contact_find_missing(struct str template, const struct person *p);
 /* Returns whether the template contains `.User.NAME`, where NAME is `name`. */
 bool contact_is_used(struct str template, struct str name);
 /* Returns whether the template consists only of `{{ .User.NAME }}`, where NAME is `name`. */

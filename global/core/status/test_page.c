@@ -40,6 +40,7 @@ struct test {
     struct now began;
     struct result *results;
     size_t results_n, pending;
+    bool is_for_new_contact;
     TAILQ_ENTRY(test) link;
 };
 
@@ -55,7 +56,7 @@ struct test_pages {
         struct known_page *v; /* Oldest first. */
         size_t n, cap;
     } known;
-    TAILQ_HEAD(, test) tests; /* Oldest first, and at most one for each user. */
+    TAILQ_HEAD(, test) tests; /* Oldest first. A user has one, besides those for new contacts. */
     uint64_t accepted, failed, confirmed;
 };
 
@@ -191,6 +192,16 @@ static struct str link_of(const struct global *g, const struct message *m, struc
                      STR_ARG(key));
 }
 
+/* Separates the digits, which a call would otherwise read as one large number. */
+static struct str spoken_digits(struct str code, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    for (size_t i = 0; i < code.n; i++)
+        buf_add_fmt(&b, "%s%c", i > 0 ? " " : "", code.p[i]);
+    return buf_take(&b, a);
+}
+
 static struct str instructions(const struct global *g, const struct message *m, struct arena *a)
 {
     const struct receiver_integration *to = m->outgoing.attempt.to;
@@ -199,6 +210,12 @@ static struct str instructions(const struct global *g, const struct message *m, 
         a, "Confirm with code " STR_FMT ". You requested this test page from global node %s.",
         STR_ARG(m->result->code), node_name(g));
 
+    if (m->test->is_for_new_contact)
+        return arena_fmt(
+            a, "Enter code " STR_FMT " to receive the pages of " STR_FMT " here. Do not share it.",
+            STR_ARG(twilio != NULL && twilio->way == TWILIO_CALL ? spoken_digits(m->result->code, a)
+                                                                 : m->result->code),
+            STR_ARG(m->test->user));
     if (twilio != NULL && twilio->way == TWILIO_CALL)
         return text;
     return arena_fmt(a, STR_FMT " %s " STR_FMT, STR_ARG(text),
@@ -303,6 +320,9 @@ static struct str failure_of(const struct global *g, const struct message *m)
     struct arena *a = m->test->arena;
     struct str warning = person_contact_warning(g, &p, a);
 
+    if (m->test->is_for_new_contact) /* The service's error may quote the page with its code. */
+        return STR("the service did not accept the page; check the address, or ask an admin to "
+                   "read the node's log");
     if (warning.n > 0) /* Keep only the problem, because the other contact methods may work. */
         return arena_fmt(a,
                          STR_FMT "; check the contacts of user " STR_FMT " in " STR_FMT ", line %d",
@@ -328,7 +348,7 @@ static void end_page(struct global *g, struct message *m, bool accepted, struct 
     ++*(accepted ? &node_modules(g)->test_pages->accepted : &node_modules(g)->test_pages->failed);
     OUT_LOG(out, accepted ? LOG_INFO : LOG_WARN, COMPONENT,
             accepted ? "test page sent" : "failed to send a test page", KV("target", a->entry),
-            KV("error", m->result->error));
+            KV("error", t->is_for_new_contact ? str_from(a->error) : m->result->error));
     if (may_be_open && a->to->integration->keeps_pages)
         add_message(g,
                     &(struct message){.person = m->person,
@@ -478,6 +498,35 @@ static void start_test(struct global *g, const struct person *p, uint64_t reques
         respond(g, t, out);
 }
 
+void test_page_send_code(struct global *g, const struct contact_test *test, uint64_t request_id,
+                         struct out *out)
+{
+    struct arena *a = arena_new(1024);
+    struct test *t = ARENA_NEW(a, struct test);
+    struct result *r = ARENA_NEW(a, struct result);
+
+    *r = (struct result){.receiver = arena_str(a, test->receiver->name),
+                         .integration = str_from(test->to->integration->name),
+                         .code = arena_str(a, test->code),
+                         .error = STR_EMPTY};
+    *t = (struct test){.arena = a,
+                       .user = arena_str(a, test->person->user.name),
+                       .request_id = request_id,
+                       .began = node_now(g),
+                       .results = r,
+                       .results_n = 1,
+                       .pending = 1,
+                       .is_for_new_contact = true};
+    TAILQ_INSERT_TAIL(&node_modules(g)->test_pages->tests, t, link);
+    add_message(g,
+                &(struct message){.test = t,
+                                  .result = r,
+                                  .person = test->person,
+                                  .receiver = test->receiver,
+                                  .began_wall_ms = t->began.wall_ms},
+                test->config, test->to, out);
+}
+
 static bool is_recent(const struct global *g, const struct test *t)
 {
     return node_now(g).mono_ms - t->began.mono_ms < TEST_PAGE_INTERVAL_MS;
@@ -489,7 +538,7 @@ static size_t recent_tests(const struct global *g)
     size_t n = 0;
 
     TAILQ_FOREACH (t, &node_modules(g)->test_pages->tests, link)
-        n += is_recent(g, t);
+        n += is_recent(g, t) && !t->is_for_new_contact;
     return n;
 }
 
@@ -498,7 +547,7 @@ static struct test *find_test(const struct global *g, struct str user)
     struct test *t;
 
     TAILQ_FOREACH (t, &node_modules(g)->test_pages->tests, link) {
-        if (str_eq(t->user, user))
+        if (str_eq(t->user, user) && !t->is_for_new_contact)
             return t;
     }
     return NULL;

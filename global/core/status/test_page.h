@@ -21,6 +21,15 @@
 struct engine_request;
 struct global;
 
+/* A test page to an address that the user has not confirmed yet. */
+struct contact_test {
+    struct global_config *config; /* Has the new address, and owns the next three members. */
+    const struct person *person;
+    const struct receiver *receiver;
+    const struct receiver_integration *to;
+    struct str code;
+};
+
 extern const struct outbox_kind test_page_kind;
 
 struct test_pages *test_pages_new(void);
@@ -32,6 +41,11 @@ void test_page_record(struct global *g, uint64_t id, bool confirmed);
 bool test_page_confirm_code(struct global *g, struct str user, struct str code);
 /* Returns whether the text has the form of a test page's code. */
 bool test_page_is_code(struct str text);
+
+/* Sends the page, and answers the request with its result. The caller limits these pages and checks
+ * their codes. They have no link, because a mistyped address belongs to a stranger. */
+void test_page_send_code(struct global *g, const struct contact_test *test, uint64_t request_id,
+                         struct out *out);
 
 /* Handles POST /api/v1/test-page. */
 void test_page_post(struct global *g, const struct engine_request *r, struct out *out);

@@ -130,7 +130,7 @@ class ApiWorld(World):
     def enable_roles(self):
         if self.tier == "global":
             self.config["access"] = self.global_access
-            self.config["editing"] = {"schedules": True}
+            self.config["editing"] = {"schedules": True, "users": True}
         else:
             self.edge_access = {"default_role": "viewer", "session_secret": "0123456789abcdef" * 2, "tokens": tokens("edge"),
                                 "roles": {"alice": "responder", "bob": "responder", "lead": "admin", USER: "admin"}}

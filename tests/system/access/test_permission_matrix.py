@@ -21,7 +21,7 @@ ACTIVITIES = {
     "own login": r"GET /api/tocsin/v1/login|(POST|DELETE) .*/session",
     "read": r"GET /api/(tocsin/)?v[12]/(incidents|heartbeats|oncall|schedules.*|shifts|silence.*|sites|team-files|teams|alerts.*|status"
             r"|teams/.*|team-tree|incident-counts|me|receivers|labels|node|targets|files|history|report|openapi.json)"
-            r"|GET /api/v1/(standby|full-names|users|users/[^/]*)"
+            r"|GET /api/v1/(standby|full-names|users|users/[^/]*|users/.*/profile)"
             r"|GET .*/(senders/alerts|overrides|substitutes|test-page)|.*/GetStatus|POST .*/(simulate|test-page.*)|.*/tests/.*",
     "read incident": rf"GET {INCIDENT}|GET /api/v1/digests/.*",
     "read metrics": r"GET /metrics",
@@ -29,6 +29,7 @@ ACTIVITIES = {
     "edit": r"PUT /api/v1/edits/.*",
     "reset": r"DELETE /api/v1/edits/.*",
     "read Alice's calendar": r"GET /api/v1/users/.*/calendar",
+    "verify Alice's contact": r"POST .*/contact-code",
     "help by link": rf"POST {INCIDENT}/(ack|snooze|note|escalate)|POST /api/v1/digests/.*/ack",
     "help": rf"POST {INCIDENT}/(unack|responders)|POST /api/v1/incidents/acts",
     "link only": r"\w+ /act/api/.*",
@@ -60,7 +61,7 @@ def global_with_roles():
             "read": viewers, "read incident": viewers | LINK, "read metrics": viewers | {"metrics token"},
             "read Alice's calendar": ALICE | root_admins, "help by link": helpers | LINK, "help": helpers, "cause a page": responders,
             "send heartbeats": responders | {"heartbeats token"}, "resolve": owners, "silence or reassign": owners, "override": owners,
-            "read edits": viewers, "edit": admins, "reset": admins,
+            "read edits": viewers, "edit": admins, "reset": admins, "verify Alice's contact": ALICE | {"root admin"},
             "reload": admins, "administer": root_admins}
 
 
@@ -70,7 +71,7 @@ def global_without_roles():
     return dict.fromkeys(ACTIVITIES, logins) | {
         **OPEN, "read incident": logins | LINK, "help by link": logins | LINK,
         "silence or reassign": members, "override": members | {"paged user"}, "administer": {"root admin"},
-        "edit": set(), "reset": {"root admin"},
+        "edit": set(), "reset": {"root admin"}, "verify Alice's contact": set(),
         "own login": logins | {"node certificate"}}  # A node without passwords tells any client that it is not logged in.
 
 
@@ -102,6 +103,7 @@ OTHER_STATUSES = {
     r"(POST|DELETE) .*/session": {400, 404},  # Only a password creates a session, and only on a node that has sessions.
     r".*/receivers/retest": {400},  # The request names no integration.
     r"DELETE /api/v1/edits/.*": {404},  # A node without roles has no edits.
+    r".*/contact-code": {400},  # The request names no contact.
     r".*/ntfy": {400},  # The request has no token.
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/test-page/confirm": {400, 404},  # The request has no valid code.
