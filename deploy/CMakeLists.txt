@@ -1,7 +1,8 @@
 # The files that `cmake --install` installs in addition to the binaries. deploy/debian/*.install assigns them to packages.
 include(GNUInstallDirs)
-install(PROGRAMS tocsin-takeover DESTINATION ${CMAKE_INSTALL_SBINDIR})
-install(FILES ${CMAKE_SOURCE_DIR}/docs/man/tocsin-takeover.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(PROGRAMS tocsin-takeover tocsin-mail DESTINATION ${CMAKE_INSTALL_SBINDIR})
+install(FILES ${CMAKE_SOURCE_DIR}/docs/man/tocsin-takeover.8 ${CMAKE_SOURCE_DIR}/docs/man/tocsin-mail.8
+    DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES completions/tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES completions/_tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/tocsin PATTERN config-repository EXCLUDE)

@@ -58,6 +58,7 @@ nav:
       - team-leads/buttons.md
       - team-leads/services.md
       - team-leads/heartbeats.md
+      - team-leads/email-alerts.md
       - team-leads/own-edges.md
   - Deploy:
       - operate/install.md

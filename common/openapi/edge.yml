@@ -578,6 +578,7 @@ components:
         routing_key: {<<: *text, description: The sender's key.}
         event_action: *event_action
         dedup_key: {type: string, maxLength: 255}
+        require_resolve_after: {type: boolean, description: Rejects a trigger unless the sender has `resolve_after`. Specific to tocsin.}
         client_url: *text
         payload:
           type: object

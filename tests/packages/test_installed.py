@@ -49,6 +49,11 @@ def test_the_packages_need_what_the_build_needs():
     assert {n.split()[0].strip(",") for n in stated.split("\n")} - {"debhelper-compat"} == needs - {"gcc", "g++"}  # those are always there
 
 
+def test_the_mail_program_is_installed_but_no_package_depends_on_python(installed):
+    assert os.access(installed["sbin/tocsin-mail"], os.X_OK)
+    assert not re.search(r"^(Depends|Recommends):.*python", read("deploy/debian/control"), re.MULTILINE)
+
+
 SCRIPTS = ["tocsin-takeover", "archive-files/install",
            *(f"debian/{n}" for n in sorted(os.listdir(DEBIAN)) if n.endswith(("inst", "rm")))]
 

@@ -223,6 +223,7 @@ def known(name, value):
 def read_mail(body):
     """Headers by name and in their order, that of the configured ones being left open; parts as they are encoded, and their text."""
     m = email.message_from_bytes(body, policy=email.policy.compat32)
+    del m["X-Tocsin"]  # This loop protection is the only intended difference from Alertmanager's mail. test_postfix.py checks it.
     parts = [{"headers": dict(p.items()), "encoded": p.get_payload(), "lines": p.get_payload(decode=True).decode().split("\r\n")}
              for p in m.walk() if not p.is_multipart()]
     headers = {}

@@ -65,6 +65,16 @@ static int check_severity(struct sender_request *q, struct str severity)
     return err_set(&q->err, -EINVAL, "'payload.severity' must be critical, error, warning or info");
 }
 
+/* A client whose alerts may never get a resolve, such as tocsin-mail, asks for this check. */
+static int check_resolve_after(struct sender_request *q, struct json_object *body)
+{
+    if (q->sender->resolve_after_ms > 0 ||
+        !str_eq_c(sender_json_text(body, "require_resolve_after", q->arena), "true"))
+        return 0;
+    return err_set(&q->err, -EINVAL,
+                   "the alert might never resolve; set resolve_after in the sender's entry");
+}
+
 static int parse_v2(struct sender_request *q, struct json_object *body)
 {
     static const char *const labels[] = {"source", "component", "group", "class"};
@@ -85,7 +95,8 @@ static int parse_v2(struct sender_request *q, struct json_object *body)
     sender_event_annotate(ev, STR("timestamp"), sender_json_text(payload, "timestamp", a), a);
     sender_json_annotate(ev, json_find_nocase(payload, "custom_details"), a);
     if (require(q, ev->summary, "payload.summary") < 0 ||
-        require(q, sender_json_text(payload, "source", a), "payload.source") < 0)
+        require(q, sender_json_text(payload, "source", a), "payload.source") < 0 ||
+        check_resolve_after(q, body) < 0)
         return -EINVAL;
     return check_severity(q, ev->severity);
 }

@@ -264,6 +264,7 @@ static int write_mail(struct message *m, const struct email_config *c, struct bu
         go_time_format(b, STR("Mon, 02 Jan 2006 15:04:05 -0700"), now);
         buf_add_str(b, STR("\r\n"));
     }
+    buf_add_str(b, STR("X-Tocsin: notification\r\n")); /* tocsin-mail ignores such messages. */
     email_boundary(m->call->env->rand, boundary);
     buf_add_fmt(b,
                 "Content-Type: multipart/alternative;  boundary=%s\r\n"

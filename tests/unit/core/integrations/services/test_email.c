@@ -19,6 +19,7 @@
 #define TAIL \
     "Message-Id: <1767226200000000000.0@edge.example.org>\r\n" \
     "Date: Thu, 01 Jan 2026 00:10:00 +0000\r\n" \
+    "X-Tocsin: notification\r\n" \
     "Content-Type: multipart/alternative;  boundary=" BOUNDARY "\r\n" \
     "MIME-Version: 1.0\r\n\r\n"
 
@@ -93,6 +94,7 @@ static void headers_are_rendered_and_sorted(void **state)
                 CASE_FIRING,
                 "Date: today\r\nFrom: Alerts <alerts@example.org>\r\nMessage-Id: <own@x>\r\n"
                 "Subject: [FIRING:1] HighLatency (web-1 checkout critical)\r\nTo: a@x\r\n"
+                "X-Tocsin: notification\r\n"
                 "Content-Type: multipart/alternative;  boundary=" BOUNDARY "\r\n"
                 "MIME-Version: 1.0\r\n\r\n\r\n--" BOUNDARY "--\r\n");
 }

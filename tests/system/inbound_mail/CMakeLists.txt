@@ -1,0 +1,2 @@
+tocsin_pytest(mail_events)
+tocsin_pytest(postfix)
