@@ -50,8 +50,7 @@ def check_new_c_files(tree):
         subprocess.run(["git", "-C", tree, "-c", "user.name=test", "-c", "user.email=test@example.org", *args],
                        check=True, capture_output=True)
 
-    def commit(day):
-        os.environ["GIT_COMMITTER_DATE"] = f"2026-01-{day:02}T12:00:00Z"
+    def commit():
         git("commit", "--allow-empty", "-am", "change")
 
     def passes(files):
@@ -67,12 +66,11 @@ def check_new_c_files(tree):
     write(os.path.join(tree, "old.c"), "int OldName;\n")
     git("init")
     git("add", ".")
-    commit(day=1)
-    write(os.path.join(tree, "old.c"), "int OldName = 1;\n")
-    commit(day=2)
-    commit(day=3)
+    commit()
     os.environ.pop("TOCSIN_LINT_BASE", None)
-    os.environ["XDG_CACHE_HOME"] = os.path.join(tree, ".git/first-machine")
+    write(os.path.join(tree, "tests/tidy/lint_base.txt"), "base\n")
+    expect("a missing lint base", "clang_changed", tree, tree, "has no commit base")
+    git("tag", "base")
     passes(files=0)
     write(os.path.join(tree, "tests/new.c"), "long NewName = 1;\n")
     git("add", ".")
@@ -82,19 +80,12 @@ def check_new_c_files(tree):
     expect("a clang-tidy finding in a changed file", "clang_changed", tree, tree, "old.c:1:5: error: invalid case style")
     git("checkout", "old.c")
     for _ in range(10):
-        commit(day=5)
-    os.environ["XDG_CACHE_HOME"] = os.path.join(tree, ".git/second-machine")
-    expect("a finding ten commits ago, on a new machine", "clang_changed", tree, tree, "new.c:1:6")
-    commit(day=9)
-    expect("a finding that has left the window", "clang_changed", tree, tree, "new.c:1:6")
+        commit()
+    expect("a finding ten commits ago", "clang_changed", tree, tree, "new.c:1:6")
+    write(os.path.join(tree, "tests/new.c"), "int f(void) { int *p = 0; return *p; }\n")
+    expect("a finding of the static analyzer", "clang_changed", tree, tree, "NullDereference")
     write(os.path.join(tree, "tests/new.c"), "long new_name = 1;\n")
     passes(files=1)
-    git("stash")
-    expect("a finding whose fix was not committed", "clang_changed", tree, tree, "new.c:1:6")
-    git("stash", "pop")
-    commit(day=9)
-    passes(files=1)
-    passes(files=0)
 
 
 def main():

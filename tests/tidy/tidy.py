@@ -18,12 +18,10 @@ import tempfile
 
 # Each version of clang-tidy has different checks, and the sources follow those of this version.
 CLANG_TIDY = "clang-tidy-14"
-# The commits that have passed clang-tidy, one on each line. All of a user's clones share this file.
-LINTED = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "tocsin/linted-commits")
-# A machine without such a record assumes that CI has checked the commits that are this much older than HEAD.
-LINT_WINDOW_S = 12 * 3600
-# All files passed at this commit, so the lint base is never older. It does not need to be updated.
-OLDEST_LINT_BASE = "4acff8e39939931317ff481f4ffc35c5a8836715"
+# This file names a commit that has passed CI.
+LINT_BASE = "tests/tidy/lint_base.txt"
+# The static analyzer follows paths until it has this many states for a function. The check of all files uses the default of 225,000.
+QUICK_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=30000")]
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
@@ -265,9 +263,9 @@ def check_runbooks(source, build):
         yield f"{sections[rule]}: there is no rule {rule}"
 
 
-def clang_tidy(source: str, build: str, names: list[str]) -> list[str]:
+def clang_tidy(source: str, build: str, names: list[str], *options: str) -> list[str]:
     def findings(name: str) -> list[str]:
-        out = subprocess.run([CLANG_TIDY, "--quiet", "-p", build, name], cwd=source, capture_output=True, text=True, check=False)
+        out = subprocess.run([CLANG_TIDY, "--quiet", *options, "-p", build, name], cwd=source, capture_output=True, text=True, check=False)
         found = [line.removeprefix(source + "/") for line in out.stdout.splitlines() if re.search(r"(warning|error): ", line)]
         return found if found or out.returncode == 0 else [f"{name}:1: clang-tidy failed: {out.stderr.strip()}"]
 
@@ -284,40 +282,18 @@ def git(source: str, *args: str) -> list[str]:
     return subprocess.run(["git", "-C", source, *args], stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
 
 
-def record_linted(commit: str) -> None:
-    os.makedirs(os.path.dirname(LINTED), exist_ok=True)
-    with open(LINTED, "a", encoding="utf-8") as f:
-        print(commit, file=f)
-
-
-def lint_base(source: str) -> str:
-    """Returns the newest ancestor of HEAD that has passed on this machine, or else the last one before the window."""
-    linted = {line.strip() for _, line in lines(source, LINTED)} if os.path.exists(LINTED) else set()
-    ancestors = git(source, "rev-list", "HEAD")
-    if base := next((commit for commit in ancestors if commit in linted), None):
-        return base
-    start = int(git(source, "log", "-1", "--format=%ct")[0]) - LINT_WINDOW_S
-    candidates = {OLDEST_LINT_BASE, ancestors[-1], *git(source, "rev-list", "-1", "--first-parent", f"--min-age={start}", "HEAD")}
-    base = next(commit for commit in ancestors if commit in candidates)
-    record_linted(base)  # Otherwise, a finding would disappear when its commit leaves the window.
-    return base
-
-
 def check_clang_changed(source: str, build: str) -> list[str]:
     """Runs clang-tidy on the C files that differ from the lint base, including tests and uncommitted files."""
     if not os.path.exists(os.path.join(source, ".git")):
         print("skipped: this copy has no Git history, so the changed files cannot be determined", file=sys.stderr)
         return []
-    chosen = os.environ.get("TOCSIN_LINT_BASE")
-    base, head = chosen or lint_base(source), git(source, "rev-parse", "HEAD")[0]
-    uncommitted = git(source, "diff", "--name-only", "HEAD", "--", "*.c", "*.h", "*.clang-tidy")
+    base = os.environ.get("TOCSIN_LINT_BASE") or "".join(line.strip() for _, line in lines(source, LINT_BASE))
+    if subprocess.run(["git", "-C", source, "cat-file", "-e", base], capture_output=True, check=False).returncode != 0:
+        return [f"{LINT_BASE}:1: this clone has no commit {base}; run git fetch --unshallow, or set TOCSIN_LINT_BASE"]
     names = git(source, "diff", "--name-only", "--diff-filter=d", base, "--", "*.c")
     names += git(source, "ls-files", "--others", "--exclude-standard", "*.c")
     print(f"checking {len(names)} files that differ from {base}", file=sys.stderr)
-    found = clang_tidy(source, build, names)
-    if not (found or chosen or uncommitted) and set(names) <= compiled(source, build):
-        record_linted(head)
-    return found
+    return clang_tidy(source, build, names, *QUICK_ANALYSIS)
 
 
 CHECKS = {n[len("check_"):]: f for n, f in globals().items() if n.startswith("check_")}
