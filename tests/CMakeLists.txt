@@ -42,6 +42,8 @@ function(tocsin_unit_tests directory)
         add_executable(${target} ${source})
         add_dependencies(unit_${directory} ${target})
         target_link_libraries(${target} PRIVATE test_lib ${ARGN})
+        # Optimizing a test's own code takes longer than running it.
+        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og -fno-var-tracking>)
         add_test(NAME ${target} COMMAND ${target})
         set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT 600 PROCESSORS 2)
     endforeach()
