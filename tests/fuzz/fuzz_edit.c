@@ -13,7 +13,8 @@ static const char file[] =
     "schedules: [{name: ops, time_zone: UTC, layers: [{users: [ann, bob], every: 1w,\n"
     "  start: '2026-01-05 09:00', leaves: {bob: '2026-03-02 09:00'}}]}]\n"
     "escalation_policies: [{name: top, steps: [{notify: [{role: primary}]}]}]\n"
-    "teams: [{name: root, escalation_policy: top, roles: {primary: ops}}]\n";
+    "teams: [{name: root, escalation_policy: top, roles: {primary: ops}},\n"
+    "        {name: db, owns: [team=db]}]\n";
 
 static struct global_config *files(void)
 {
@@ -33,7 +34,8 @@ static void apply(const struct edit *e, struct arena *a)
     struct global_config *c =
         config_with_edits(files(), (struct edit_list){&e, 1}, &(struct template_zones){0});
 
-    assert(c->users[0].rules_n > 0 && c->schedules[0].layers_n > 0 && c->root->policy->steps_n > 0);
+    assert(c->users[0].rules_n > 0 && c->schedules[0].layers_n > 0);
+    assert(global_config_find_team(c, STR("db"))->policy->steps_n > 0);
     if (c->edits_n > 0 && c->edits[0].state != EDIT_ACTIVE)
         assert(edit_describe_conflict(c, c->edits, a).n > 0);
     global_config_unref(c);
@@ -43,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const keys[] = {"user/ann/notify", "user/ann/contacts.phone",
                                        "user/ann/time_zone", "schedule/ops/layers",
-                                       "team/root/escalation"};
+                                       "team/db/escalation"};
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct edit e = {.value = fuzz_text(data, size)};
     struct edit_record record, again;

@@ -37,8 +37,8 @@ COMPONENTS = {
     "edge": (f"{RUNTIME} common/daemon edge/core", "io ."),
     "global": (f"{RUNTIME} common/daemon global/core global/io", "."),
     "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io",
-                   "sessions lib preview plan config check alerts history incidents admin init login edits "
-                   "import/model import/readers import ."),
+                   ("sessions lib preview plan config check alerts history incidents admin init login edits "
+                    "import/model import/readers import .")),
 }
 
 MAX_SOURCES = 21

@@ -71,7 +71,7 @@ def global_without_roles():
     return dict.fromkeys(ACTIVITIES, logins) | {
         **OPEN, "read incident": logins | LINK, "help by link": logins | LINK,
         "silence or reassign": members, "override": members | {"paged user"}, "administer": {"root admin"},
-        "edit": set(), "reset": {"root admin"}, "verify Alice's contact": set(),
+        "edit": set(), "reset": members, "verify Alice's contact": set(),
         "own login": logins | {"node certificate"}}  # A node without passwords tells any client that it is not logged in.
 
 

@@ -217,6 +217,16 @@ def test_the_edits_of_a_removed_user_are_dormant(c):
     assert c.edited() == ["user/cat/time_zone"]
 
 
+def test_a_rejected_file_keeps_edits_and_still_locks_out_a_removed_user(c):
+    c.set(LAYERS, rotation("cat"))
+    c.files["global.yml"]["users"].pop()
+    c.files["global.yml"]["typo"] = True
+    c.write_files(".")
+    assert c.ask("g1", "/-/reload", {})[0] != 200
+    c.set(LAYERS, rotation("dan"), user="bob", status=1)
+    assert "cat" in c.tocsinctl("simulate", "alertname=A", "severity=critical", "team=db").stdout
+
+
 def test_the_files_apply_while_editing_is_off(c):
     c.set(LAYERS, rotation("cat"))
     del c.files["global.yml"]["editing"]
