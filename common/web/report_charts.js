@@ -1,14 +1,11 @@
 /* Turns a report into the data of its charts. Times are labeled in the report's time zone. */
 import { barChart, columnChart, durationChart } from "./chart.js";
 import { formatCount } from "./chart_scale.js";
+import { DATE, TIME, formatDate } from "./date_format.js";
 
 /** @typedef {import("./reports.js").Report} Report */
 
 const MAX_PEOPLE = 6;
-/** @type {Intl.DateTimeFormatOptions} */
-export const DATE = { month: "short", day: "numeric" };
-/** @type {Intl.DateTimeFormatOptions} */
-export const TIME = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
 
 /**
  * @param {Report} report
@@ -16,8 +13,7 @@ export const TIME = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
  * @returns {(time: string) => string}
  */
 export function timeFormat(report, options) {
-  const format = new Intl.DateTimeFormat("en-US", { ...options, timeZone: report.time_zone });
-  return time => format.format(new Date(time));
+  return time => formatDate(new Date(time), { ...options, timeZone: report.time_zone });
 }
 
 /**

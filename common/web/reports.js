@@ -1,9 +1,10 @@
 /* The reports view, which shows the incidents and the on-call load of a team over a period. */
 import { formatCount, formatDuration } from "./chart_scale.js";
 import { now } from "./clock.js";
+import { DATE, TIME } from "./date_format.js";
 import { icon } from "./icons.js";
 import { ApiError, callApi, element } from "./page.js";
-import { DATE, TIME, bucketTitle, incidentChart, peopleChart, timeFormat, timingChart } from "./report_charts.js";
+import { bucketTitle, incidentChart, peopleChart, timeFormat, timingChart } from "./report_charts.js";
 import { DEFAULT_PERIOD, PERIODS, dayOf, periodError, periodParameters } from "./report_period.js";
 import { alertTable, peopleTable, seriesTable, teamTable } from "./report_tables.js";
 import { addressOf, queryError, results, runQuery } from "./snapshot.js";

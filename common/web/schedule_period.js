@@ -2,6 +2,7 @@
  *
  * An instant is in milliseconds since the epoch. A local time is the instant at which a UTC clock would show the same date
  * and time. Local days always have 24 hours, so calculate with local times and convert the result. */
+import { DATE, formatDate } from "./date_format.js";
 
 /** @typedef {"day" | "week" | "month"} Range */
 /** @typedef {{from: number, until: number}} Span */
@@ -74,7 +75,7 @@ export function isoText(local) {
  * @param {Intl.DateTimeFormatOptions} [options]
  */
 export function dateText(local, options = { weekday: "short", month: "short", day: "numeric" }) {
-  return formatter("UTC", options).format(local);
+  return formatDate(local, { ...options, timeZone: "UTC" });
 }
 
 /**
@@ -86,13 +87,13 @@ export function clockText(instant, zone) {
 }
 
 /**
- * Formats an instant like "Thu, Dec 24, 09:00". The year is included if the instant is more than half a year away.
+ * Formats an instant like "Thu 24 Dec 09:00". The year is included if the instant is more than half a year away.
  * @param {number} instant
  * @param {string} zone
  */
 export function timeText(instant, zone) {
-  const local = toLocal(instant, zone), year = Math.abs(instant - Date.now()) > 183 * DAY_MS ? `, ${new Date(local).getUTCFullYear()}` : "";
-  return `${dateText(local)}${year}, ${isoText(local).slice(11)}`;
+  const local = toLocal(instant, zone), year = Math.abs(instant - Date.now()) > 183 * DAY_MS ? ` ${new Date(local).getUTCFullYear()}` : "";
+  return `${dateText(local)}${year} ${isoText(local).slice(11)}`;
 }
 
 /**
@@ -128,7 +129,8 @@ export function periodOf(rangeName, date, zone, now) {
 export function periodText({ range, zone, from, until }) {
   /** @type {Record<Range, Intl.DateTimeFormatOptions>} */
   const options = { day: { weekday: "short", month: "short", day: "numeric" }, week: { month: "short", day: "numeric" }, month: { month: "long" } };
-  return formatter(zone, { ...options[range], year: "numeric" }).formatRange(from, until - 1);
+  const end = formatDate(until - 1, { ...options[range], year: "numeric", timeZone: zone });
+  return range === "week" ? `${formatDate(from, { ...DATE, timeZone: zone })} to ${end}` : end;
 }
 
 /**

@@ -1,12 +1,11 @@
 /* Formats times as ages or in the user's time zone. UTC is shown alongside, as a common reference with colleagues in
  * other zones. */
 import * as clocks from "./clock.js";
+import { DATE, TIME, formatDate } from "./date_format.js";
 import { element } from "./page.js";
 
 /** @type {Intl.DateTimeFormatOptions} */
-const HOUR = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
-/** @type {Intl.DateTimeFormatOptions} */
-const DAY = { weekday: "short", day: "numeric", month: "short" };
+const DAY = { weekday: "short", ...DATE };
 
 /**
  * @param {Date} date
@@ -14,9 +13,7 @@ const DAY = { weekday: "short", day: "numeric", month: "short" };
  * @returns {string}
  */
 function clock(date, now) {
-  const day = date.toLocaleDateString(undefined, DAY);
-  const hour = date.toLocaleTimeString(undefined, HOUR);
-  return day === now.toLocaleDateString(undefined, DAY) ? hour : `${day}, ${hour}`;
+  return formatDate(date, date.toDateString() === now.toDateString() ? TIME : { ...DAY, ...TIME });
 }
 
 /**
@@ -53,7 +50,7 @@ export function timeDistance(time) {
  */
 export function age(time) {
   const date = new Date(time);
-  const title = Number.isNaN(date.getTime()) ? "" : `${date.toLocaleString()} · ${date.toISOString().replace("T", " ").slice(0, 19)} UTC`;
+  const title = Number.isNaN(date.getTime()) ? "" : `${formatDate(date, { ...DAY, ...TIME })} · ${date.toISOString().replace("T", " ").slice(0, 19)} UTC`;
   return element("time", { class: "age", datetime: time, title }, timeDistance(time));
 }
 
@@ -66,5 +63,5 @@ export function exact(time) {
   const date = new Date(time), today = date.toDateString() === new Date().toDateString();
   if (Number.isNaN(date.getTime())) return element("time", {}, time && "invalid time");
   return element("time", { datetime: time, title: `${date.toISOString().replace("T", " ").slice(0, 19)} UTC` },
-    `${today ? "" : `${date.toLocaleDateString(undefined, DAY)}, `}${date.toLocaleTimeString(undefined, { ...HOUR, second: "2-digit" })}`);
+    formatDate(date, { ...(today ? {} : DAY), ...TIME, second: "2-digit" }));
 }

@@ -1,6 +1,7 @@
 #include "common/core/escalation/snooze.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/readable_time.h"
 #include "common/base/text/time_text.h"
 
 #include <errno.h>
@@ -50,16 +51,6 @@ int snooze_parse_request(struct str body, int64_t now_wall_ms, int64_t *ret_ms, 
     return r;
 }
 
-struct str snooze_format_end(struct arena *a, int64_t wall_ms, int offset_s, struct str zone)
-{
-    struct str local = time_rfc3339_ms(a, wall_ms + offset_s * MS_PER_S);
-    size_t t = str_find_char(local, 'T');
-
-    return arena_fmt(a, STR_FMT " " STR_FMT " " STR_FMT, STR_ARG(str_sub(local, 0, t)),
-                     STR_ARG(str_sub(local, t + 1, t + sizeof("15:04"))),
-                     STR_ARG(zone.n > 0 ? zone : STR("UTC")));
-}
-
 struct str snooze_describe(struct arena *a, struct str end, struct str comment)
 {
     return comment.n > 0 ? arena_fmt(a, "snoozed until " STR_FMT " (" STR_FMT ")", STR_ARG(end),
@@ -69,5 +60,5 @@ struct str snooze_describe(struct arena *a, struct str end, struct str comment)
 
 struct str snooze_describe_utc(struct arena *a, int64_t end_wall_ms, struct str comment)
 {
-    return snooze_describe(a, snooze_format_end(a, end_wall_ms, 0, STR_EMPTY), comment);
+    return snooze_describe(a, readable_time(a, end_wall_ms, 0, STR_EMPTY), comment);
 }

@@ -23,9 +23,6 @@ MUST_CHECK int snooze_check_duration(int64_t ms, struct err *err);
 MUST_CHECK int snooze_parse_request(struct str body, int64_t now_wall_ms, int64_t *ret_ms,
                                     struct err *err);
 
-/* Formats the end of a snooze, such as "2026-01-05 09:00 CET". `zone` is the abbreviation of the
- * zone that is `offset_s` east of UTC, or "" for UTC. */
-struct str snooze_format_end(struct arena *a, int64_t wall_ms, int offset_s, struct str zone);
 /* Returns the text for timelines and notifications, such as "snoozed until END (COMMENT)". */
 struct str snooze_describe(struct arena *a, struct str end, struct str comment);
 /* Like snooze_describe, with the end in UTC. */

@@ -117,13 +117,18 @@ static void set_time_zone(const struct global *g, const struct person *to, struc
     page->clock = arena_str(a, zone.abbreviation);
 }
 
+struct str display_time(const struct global *g, const struct person *to, int64_t wall_ms,
+                        struct arena *a)
+{
+    struct display_zone zone = display_zone_at(g, to, wall_ms);
+
+    return readable_time(a, wall_ms, zone.offset_s, zone.abbreviation);
+}
+
 struct str snooze_end_text(const struct global *g, const struct ack *snooze,
                            const struct person *to, struct arena *a)
 {
-    int64_t end_wall_ms = ack_snooze_end_wall_ms(g, snooze);
-    struct display_zone zone = display_zone_at(g, to, end_wall_ms);
-
-    return snooze_format_end(a, end_wall_ms, zone.offset_s, zone.abbreviation);
+    return display_time(g, to, ack_snooze_end_wall_ms(g, snooze), a);
 }
 
 static const struct notice *build_notice(const struct global *g, const struct incident *i,

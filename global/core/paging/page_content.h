@@ -39,6 +39,9 @@ struct display_zone {
 
 struct display_zone display_zone_at(const struct global *g, const struct person *to,
                                     int64_t wall_ms);
+/* Formats a time for a message to a person. `to` may be NULL. */
+struct str display_time(const struct global *g, const struct person *to, int64_t wall_ms,
+                        struct arena *a);
 /* Formats the end of a snooze for a message to a person. `to` may be NULL. */
 struct str snooze_end_text(const struct global *g, const struct ack *snooze,
                            const struct person *to, struct arena *a);

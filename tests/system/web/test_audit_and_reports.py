@@ -220,7 +220,7 @@ def assert_tables(screen, report):
 def assert_charts(screen, report):
     series = report["series"]
     starts = [datetime.fromisoformat(b["start"]).astimezone(ZoneInfo(report["time_zone"])) for b in series]
-    titles = [f"{t:%a, %b} {t.day}" + (f", {t:%H:%M}" if report["bucket"] == "hour" else "") for t in starts]
+    titles = [f"{t:%a} {t.day} {t:%b}" + (f" {t:%H:%M}" if report["bucket"] == "hour" else "") for t in starts]
     assert tooltips(screen, "incidents", len(series)) == [
         [title, *counts(b, "high_urgency", "low_urgency", "incidents", "messages")] for title, b in zip(titles, series)]
     for action in ("acknowledge", "resolve"):
@@ -292,7 +292,7 @@ def test_report_team_and_period_are_in_the_url(world, screen):
     replacing(screen, lambda: screen.click("#report-apply"))
     replacing(screen, lambda: screen.click("#report-team option[value='']"))
     assert address(screen) == {"from": "2024-03-01", "to": "2024-03-31", "time_zone": "Asia/Kolkata"}
-    assert texts(screen, "#report-scope") == ["All teams, from Mar 1, 2024, 00:00 to Apr 1, 2024, 00:00 (Asia/Kolkata)"]
+    assert texts(screen, "#report-scope") == ["All teams, from 1 Mar 2024 00:00 to 1 Apr 2024 00:00 (Asia/Kolkata)"]
     assert "No incidents in this period" in screen.text() and "The history is incomplete" in screen.text()
     for query, error in (("team=nope", "nope"), ("from=2024-03-02&to=2024-03-01", "after the last day"), ("from=2024-02-30", "invalid")):
         replacing(screen, lambda query=query: screen.run("location.hash = arguments[0]", f"#/reports?{query}"))

@@ -118,7 +118,7 @@ def test_the_period_and_the_time_zone_are_kept_in_the_url(view):
     view.open("berlin?date=2026-03-23&zone=schedule")
     assert view.all(".row-name") == ["", "Layer 1", "Layer 2", "Overrides", "Final schedule"]
     assert view.all(".final .shift") == ["alice", "Intended gap", "No one on call", "bob, carol"]
-    assert "12:00 to Mon, Mar 30" in view.all(".final .shift", "e.title")[3]
+    assert "12:00 to Mon 30 Mar" in view.all(".final .shift", "e.title")[3]
     for link, part, columns in (("zone-mine", "date=2026-03-23", 7), ("next", "date=2026-03-30", 7),
                                 ("range-month", "date=2026-03-30&range=month", 31), ("previous", "date=2026-02-01&range=month", 28)):
         before = view.all(".period-bar h2")
@@ -150,7 +150,7 @@ def test_a_swap_on_a_phone_exchanges_only_the_two_shifts(view):
     view.screen.click(".agenda li:first-child button:last-child")
     view.screen.click("#mode-swap")
     later = FIRST_DAY + timedelta(days=4)
-    wanted = f"bob: {later:%a, %b} {later.day}, 09:00"
+    wanted = f"bob: {later:%a} {later.day} {later:%b} 09:00"
     index = wait_for("the shifts", 60, lambda: [n for n, text in enumerate(view.all("#other option")) if text.startswith(wanted)])[0]
     view.screen.click(f"#other option:nth-child({index + 1})")
     view.fill(comment=HOSTILE)

@@ -84,10 +84,10 @@ static void a_snooze_replaces_the_timeout_and_survives_a_restart(void **state)
             &w, snooze(&w, "{\"until\":\"2023-11-14T23:23:20+01:00\",\"comment\":\"rebuild\"}"),
             200, "true");
         run(&w, 4 * MS_PER_MIN);
-        assert_contains(last_page(&w)->body, "snoozed until 2023-11-14 22:23 UTC (rebuild)");
+        assert_contains(last_page(&w)->body, "snoozed until 14 Nov 22:23 UTC (rebuild)");
         world_restart(&w);
         assert_shown(&w, "\"snoozed_by\":\"alice\",\"snoozed_until\":\"2023-11-14T22:23:20");
-        assert_shown(&w, "snoozed until 2023-11-14 22:23 UTC (rebuild)");
+        assert_shown(&w, "snoozed until 14 Nov 22:23 UTC (rebuild)");
         assert_restart_after(&w, 6 * MS_PER_MIN);
         assert_shown(&w, "the snooze ended");
         world_clear(&w);
@@ -416,7 +416,7 @@ static void a_snooze_from_standby_ends_on_time(void **state)
         else
             assert_restart_after(&w, 8 * MS_PER_MIN);
         assert_int_equal(restarts(&w), 1);
-        assert_shown(&w, "snoozed until 2023-11-14 22:");
+        assert_shown(&w, "snoozed until 14 Nov 22:");
         world_clear(&w);
     }
 }

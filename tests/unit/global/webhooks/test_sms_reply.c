@@ -134,16 +134,16 @@ static void a_reply_snoozes_the_incident(void **state)
     assert_false(incident_acked(newest(&w)));
     for (int retry = 0; retry < 2; retry++)
         assert_answer(&w, TEXT(&w, ANN, SM("4"), "snooze 2h"), 200,
-                      "Acknowledged: A. Snoozed until 2023-11-15 00:13 UTC.");
+                      "Acknowledged: A. Snoozed until 15 Nov 00:13 UTC.");
     assert_int_equal(newest(&w)->acks.n, 1);
-    assert_answer(&w, TEXT(&w, ANN, SM("5"), "snooze until 9:00"), 200, "2023-11-15 09:00 UTC");
+    assert_answer(&w, TEXT(&w, ANN, SM("5"), "snooze until 9:00"), 200, "15 Nov 09:00 UTC");
 
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     assert_answer(&w, TEXT(&w, ANN, SM("6"), "snooze 1h"), 200, "ID in your reply");
     assert_false(incident_acked(newest(&w)));
     (void)snprintf(text, sizeof(text), "snooze %.8s 1h", newest(&w)->id);
-    assert_answer(&w, TEXT(&w, ANN, SM("7"), text), 200, "B. Snoozed until 2023-11-14 23:13 UTC");
+    assert_answer(&w, TEXT(&w, ANN, SM("7"), text), 200, "B. Snoozed until 14 Nov 23:13 UTC");
     world_clear(&w);
 }
 
