@@ -1716,6 +1716,7 @@ components:
               duplicate: {<<: *boolean, description: True if another entry has the same alert from another edge of the site.}
               reason: *text
               starts_at: *time
+              starts_at_local: {type: string, description: See `opened_at_local`.}
               transitions: *integer
               labels: *labels
               annotations: *labels
@@ -1760,6 +1761,8 @@ components:
           description: Up to 400 entries, from oldest to newest.
         timeline_left_out: *integer
         you: {type: string, description: The user who made the request.}
+        opened_at_local: {type: string, description: "With a link key, the time as the user's pages show it."}
+        snoozed_until_local: {type: string, description: "With a link key, the end of the snooze in the same form."}
         viewed: {type: string, description: "With a link key, an opaque token for the firing alerts that are not suppressed."}
         by_link: {<<: *boolean, description: Whether the request used a link key.}
         called: {type: boolean, description: Whether you are an added responder who has not acknowledged yet.}

@@ -1,10 +1,13 @@
 #include "common/core/web/link_page.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/readable_time.h"
 #include "common/base/text/search.h"
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/model/forward_wait.h"
 #include "common/core/web/assets.h"
+#include "common/core/web/link_style.h"
 
 #include <stdlib.h>
 
@@ -15,21 +18,11 @@
 #define TEXT_BYTES_MAX 600
 #define URL_BYTES_MAX KIB(4)
 
-static const char style[] =
-    ":root{color-scheme:light dark}body{background:Canvas;color:CanvasText}"
-    "body{font:1.05rem/1.45 system-ui,sans-serif;margin:0 auto;padding:1rem;max-width:36rem;"
-    "overflow-wrap:anywhere}"
-    "h1{font-size:1.5rem;line-height:1.2;margin:.3rem 0}ul{padding-left:1.2rem}li{margin:.3rem 0}"
-    "h2{font-size:1.15rem;margin:1.5rem 0 0}small{display:block;font-size:.9rem}"
-    "mark{background:#ffd666;color:#000;padding:0 .3rem;border-radius:.2rem}"
-    "summary{cursor:pointer}.choices{display:flex;gap:.4rem}.choices form{flex:1}"
-    "button,summary,.more{display:block;box-sizing:border-box;width:100%;padding:.8rem;margin:."
-    "7rem 0;"
-    "border:1px solid #7b8296;border-radius:.5rem;font:inherit;font-weight:600;text-align:center}"
-    "button{background:#1d46c9;border-color:#1d46c9;color:#fff;font-size:1.2rem}"
-    ".choices button{padding:.8rem 0;font-size:1rem}"
-    ".more{color:inherit;text-decoration:none}"
-    ".note{padding:.6rem .8rem;border-left:.3rem solid #d98c00;background:#d98c0022}";
+static const char header[] =
+    "<header><svg aria-hidden=true width=26 height=26 viewBox='0 0 64 64'>"
+    "<rect width=64 height=64 rx=14 fill='#ffb224'/><path fill='#151a2b' d='M32 14c-8 0-12 8-12 16 "
+    "0 7-2 10-5 13v3h34v-3c-3-3-5-6-5-13 0-8-4-16-12-16zM27 49a5 5 0 0 0 10 0z'/></svg>"
+    "tocsin</header>";
 
 struct action {
     const char *name, *button, *failed, *noun;
@@ -113,10 +106,19 @@ static void add(struct buf *b, const char *markup, ...)
     va_end(ap);
 }
 
-/* Appends `markup` with the date and the minute of a time from the API, which is in UTC. */
-static void add_time(struct buf *b, const char *markup, struct str time)
+/* Returns a time from the API as the user's pages show it, or "" if it is missing. A global node
+ * supplies the user's local time, and an edge uses UTC. */
+static struct str time_of(const struct json_view *o, const char *name, struct arena *a)
 {
-    add(b, markup, str_sub(time, 0, 10), str_sub(time, 11, 16));
+    struct str local = json_view_text(o, arena_fmt(a, "%s_local", name).p);
+    struct str utc = json_view_text(o, name);
+    int64_t wall_ms = 0;
+
+    if (local.n > 0)
+        return local;
+    if (time_parse(utc, &wall_ms, NULL) < 0 || wall_ms <= 0)
+        return STR_EMPTY;
+    return readable_time(a, wall_ms, 0, STR_EMPTY);
 }
 
 static bool is_web_url(struct str url)
@@ -140,26 +142,54 @@ static uint64_t new_alerts_of(const struct json_view *incident)
     return n;
 }
 
-static void add_facts(struct buf *b, const struct json_view *incident)
+/* The name is also the class that sets the state's color. */
+static struct str state_name(const struct json_view *incident)
 {
-    struct str suppressed = json_view_text(incident, "suppressed");
-    uint64_t new_alerts = new_alerts_of(incident);
-    const struct json_view *sites = json_view_find(incident, STR("affected_sites"));
-    struct str severity = json_view_text(incident, "severity"),
-               team = json_view_text(incident, "team");
+    struct str state = json_view_text(incident, "state");
 
-    add(b, "$", json_view_text(incident, "state"));
-    add(b, suppressed.n > 0 ? " · $" : "", suppressed);
+    if (str_eq_c(state, "resolved"))
+        return STR("Resolved");
+    if (!str_eq_c(state, "acknowledged"))
+        return STR("Triggered");
+    return json_view_text(incident, "snoozed_until").n > 0 ? STR("Snoozed") : STR("Acknowledged");
+}
+
+/* Opens an element in the color of the incident's state, and adds the state's badges. */
+static void open_card(struct buf *b, const char *tag, const struct json_view *incident)
+{
+    struct str suppressed = json_view_text(incident, "suppressed"), state = state_name(incident);
+    uint64_t new_alerts = new_alerts_of(incident);
+
+    add(b, "<$ class=$><mark>$</mark>", str_from(tag), state, state);
+    add(b, suppressed.n > 0 ? " <span class=chip>$</span>" : "", suppressed);
     if (new_alerts > 0)
-        buf_add_fmt(b, " · %lu new alert%s", new_alerts, new_alerts == 1 ? "" : "s");
-    add(b, severity.n > 0 ? " · $" : "", severity);
-    add(b, team.n > 0 ? " · team $" : "", team);
+        buf_add_fmt(b, " <mark class=Triggered>%lu new alert%s</mark>", new_alerts,
+                    new_alerts == 1 ? "" : "s");
+}
+
+static void add_fact(struct buf *b, const char *name, struct str value)
+{
+    if (value.n > 0)
+        add(b, "<dt>$<dd>$", str_from(name), value);
+}
+
+static void add_facts(struct buf *b, const struct json_view *incident, struct str started)
+{
+    const struct json_view *sites = json_view_find(incident, STR("affected_sites"));
+
+    add(b, "<dl>");
+    add_fact(b, "Severity", json_view_text(incident, "severity"));
+    add_fact(b, "Team", json_view_text(incident, "team"));
+    if (json_view_count(sites) > 0)
+        add(b, sites->n == 1 ? "<dt>Site<dd>" : "<dt>Sites<dd>");
     JSON_VIEW_EACH (sites, it) {
         if (it < sites->v + LISTED_MAX && it->kind == JSON_STRING)
-            add(b, it == sites->v ? " · $" : ", $", it->text);
+            add(b, it == sites->v ? "$" : ", $", it->text);
     }
     if (json_view_count(sites) > LISTED_MAX)
         buf_add_fmt(b, " and %zu more", sites->n - LISTED_MAX);
+    add_fact(b, "Started", started);
+    add(b, "</dl>");
 }
 
 /* Says who may still page despite an acknowledgement here, and where to stop them. */
@@ -316,7 +346,8 @@ static bool is_distinctive(const struct firing *all, struct str name, struct str
     return all->n == 1 && !STR_IS_ONE_OF(name, "alertname", "severity");
 }
 
-static void add_alert(struct buf *b, const struct firing *all, const struct json_view *alert)
+static void add_alert(struct buf *b, const struct firing *all, const struct json_view *alert,
+                      struct arena *a)
 {
     const struct json_view *labels = json_view_find(alert, STR("labels"));
     struct str summary = summary_of(alert), cause = json_view_text(alert, "suppressed");
@@ -324,7 +355,7 @@ static void add_alert(struct buf *b, const struct firing *all, const struct json
 
     add(b, is_new(alert) ? "<li><mark>New</mark> $<small>" : "<li>$<small>",
         summary.n > 0 ? summary : json_view_text(labels, "alertname"));
-    add_time(b, "since $ $ UTC", json_view_text(alert, "starts_at"));
+    add(b, "Since $", time_of(alert, "starts_at", a));
     if (str_eq_c(json_view_text(alert, "state"), "stale"))
         add(b, " · may be out of date");
     if (cause.n > 0)
@@ -332,17 +363,18 @@ static void add_alert(struct buf *b, const struct firing *all, const struct json
                : str_starts(cause, STR("inhibited:")) ? " · inhibited"
                : str_eq_c(cause, FORWARD_WAIT_CAUSE)  ? " · waiting for group_wait"
                                                       : " · muted");
+    add(b, "</small>");
     JSON_VIEW_EACH (labels, it) {
         if (listed < LABELS_LISTED_MAX && it->kind == JSON_STRING &&
             is_distinctive(all, it->key, it->text)) {
-            add(b, " · $=$", it->key, it->text);
+            add(b, "<span class=chip>$: <b>$</b></span>", it->key, it->text);
             listed++;
         }
     }
-    add(b, "</small>");
 }
 
-static void add_alerts(struct buf *b, const struct firing *all, const struct json_view *o)
+static void add_alerts(struct buf *b, const struct firing *all, const struct json_view *o,
+                       struct arena *a)
 {
     uint64_t left_out = 0;
 
@@ -355,7 +387,7 @@ static void add_alerts(struct buf *b, const struct firing *all, const struct jso
     add(b, "<h2>Firing alerts</h2><ul id=alerts>");
     for (size_t i = 0; i < all->n; i++) {
         if (i < ALERTS_LISTED_MAX)
-            add_alert(b, all, all->v[i]);
+            add_alert(b, all, all->v[i], a);
         else
             left_out++;
     }
@@ -411,12 +443,12 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
         summary = summary_of(firing.v[n]);
     if (summary.n == 0 && firing.n == 0 && json_view_count(members) > 0)
         summary = summary_of(members->v);
+    open_card(b, "section", i);
     add(b, "<h1>");
     add_title(b, i);
-    add(b, "</h1><p>");
-    add_facts(b, i);
-    add(b, "</p>");
-    add(b, summary.n > 0 ? "<p>$</p>" : "", summary);
+    add(b, summary.n > 0 ? "</h1><p>$</p>" : "</h1>", summary);
+    add_facts(b, i, time_of(i, "opened_at", a));
+    add(b, "</section>");
     if (new_alerts_of(i) > 0) {
         add(b, "<p class=note>The acknowledgement does not cover the new alerts, so they will "
                "page.</p>");
@@ -428,7 +460,7 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
         add_form(b, link, &ack, STR_EMPTY, ack.button, false);
     } else if (json_view_text(i, "snoozed_until").n > 0) {
         add(b, "<p><strong>Snoozed by $", json_view_text(i, "acked_by"));
-        add_time(b, " until $ $ UTC.</strong></p>", json_view_text(i, "snoozed_until"));
+        add(b, " until $.</strong></p>", time_of(i, "snoozed_until", a));
     } else if (json_view_text(i, "acked_by").n > 0) {
         add(b, "<p><strong>Acknowledged by $.</strong></p>", json_view_text(i, "acked_by"));
     }
@@ -438,7 +470,7 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
     if (is_open && !link->at_edge) /* Standby cannot escalate on request. */
         add_escalate(b, link, o);
     add_runbooks(b, &firing);
-    add_alerts(b, &firing, o);
+    add_alerts(b, &firing, o, a);
 }
 
 static void add_digest(struct buf *b, const struct ack_link *link, const struct json_view *o)
@@ -468,10 +500,11 @@ static void add_digest(struct buf *b, const struct ack_link *link, const struct 
         JSON_VIEW_EACH (incidents, it) {
             if (needs_answer(it) != (pass == 0) || listed++ >= LISTED_MAX)
                 continue;
-            add(b, "<li><strong>");
+            open_card(b, "li", it);
+            add(b, " <strong>");
             add_title(b, it);
-            add(b, "</strong><br>");
-            add_facts(b, it);
+            add(b, "</strong>");
+            add_facts(b, it, STR_EMPTY);
         }
     }
     add(b, "</ul>");
@@ -512,8 +545,8 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool is_post,
     buf_add_fmt(&b,
                 "<!DOCTYPE html><html lang=en><meta charset=utf-8><meta name=viewport "
                 "content='width=device-width,initial-scale=1'><meta name=robots content=noindex>"
-                "<title>tocsin</title><link rel=icon href=data:,><style>%s</style><main>",
-                style);
+                "<title>tocsin</title><link rel=icon href=data:,><style>%s</style>%s<main>",
+                link_style, header);
     if (api->status >= 300) {
         struct str error = o != NULL ? json_view_text(o, "error") : api->body;
         size_t hint_at = str_find_char(error, ';');
@@ -559,7 +592,7 @@ struct engine_reply link_page_reply(const struct ack_link *link, bool is_post,
                      arena_fmt(a,
                                "default-src 'none'; style-src %s; img-src data:; base-uri 'none'; "
                                "form-action 'self'; frame-ancestors 'none'",
-                               web_inline_source(a, str_from(style)))},
+                               web_inline_source(a, str_from(link_style)))},
                     {"X-Content-Type-Options", STR("nosniff")},
                     {"Referrer-Policy", STR("no-referrer")}},
         .body = buf_take(&b, a),

@@ -5,6 +5,7 @@
 #include "common/core/model/notice.h"
 #include "global/core/api/silences_api.h"
 #include "global/core/api/timeline_merge.h"
+#include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/ack_list.h"
@@ -22,6 +23,7 @@
 #include "global/core/lifecycle/requests.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
+#include "global/core/paging/page_content.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/reconcile.h"
@@ -181,7 +183,21 @@ static bool is_duplicate(const struct member *m)
     return false;
 }
 
-static void add_member(struct json_writer *w, const struct member *m, bool duplicate)
+/* The view behind a page's link has no scripts, so it cannot convert times itself. */
+static void add_local_time(struct json_writer *w, const struct global *g, struct str user,
+                           const char *key, int64_t wall_ms)
+{
+    if (!link_authenticated_request(g))
+        return;
+
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    const struct person *reader = global_config_find_user(node_config(g), user);
+
+    json_put_str(w, key, display_time(g, reader, wall_ms, a));
+}
+
+static void add_member(struct json_writer *w, const struct global *g, struct str user,
+                       const struct member *m, bool duplicate)
 {
     json_open_object(w);
     JSON_PUT(w, KV("site", member_site(m)), KV("node", m->stream->node),
@@ -195,6 +211,7 @@ static void add_member(struct json_writer *w, const struct member *m, bool dupli
         json_put_bool(w, "covered", m->covered);
     JSON_PUT(w, KV("reason", m->s.reason), KV_TIME("starts_at", m->s.starts_wall_ms),
              KV("transitions", m->s.transitions));
+    add_local_time(w, g, user, "starts_at_local", m->s.starts_wall_ms);
     labels_put_json(w, "labels", m->s.labels);
     labels_put_json(w, "annotations", m->s.annotations);
     json_close_object(w);
@@ -210,7 +227,8 @@ static enum relevance relevance_of(const struct member *m)
 }
 
 /* If there are too many alerts, the least relevant ones are left out. */
-static void add_members(struct json_writer *w, const struct incident *i)
+static void add_members(struct json_writer *w, const struct global *g, const struct incident *i,
+                        struct str user)
 {
     const struct member *m;
     size_t all = 0, alerts = 0, shown = 0, room[RELEVANCES] = {0};
@@ -230,13 +248,13 @@ static void add_members(struct json_writer *w, const struct incident *i)
         if (room[relevance_of(m)] == 0 || is_duplicate(m))
             continue;
         room[relevance_of(m)]--;
-        add_member(w, m, false);
+        add_member(w, g, user, m, false);
     }
     for (m = TAILQ_FIRST(&i->members); m != NULL && shown < MEMBERS_SHOWN_MAX;
          m = TAILQ_NEXT(m, incident_link)) {
         if (!is_duplicate(m))
             continue;
-        add_member(w, m, true);
+        add_member(w, g, user, m, true);
         shown++;
     }
     json_close_array(w);
@@ -348,6 +366,11 @@ static void add_manual(struct json_writer *w, const struct system_alert *s)
 void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i,
                            struct str user)
 {
+    const struct ack *snooze = ack_current_snooze(i);
+
+    add_local_time(w, g, user, "opened_at_local", i->opened_wall_ms);
+    if (snooze != NULL)
+        add_local_time(w, g, user, "snoozed_until_local", ack_snooze_end_wall_ms(g, snooze));
     if (system_alert_is_manual(i->system))
         add_manual(w, i->system);
     else if (i->system != NULL)
@@ -361,7 +384,7 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     if (!i->resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
         json_put_str(w, "unreachable_node", pager_unreachable_node(g));
     add_owner(w, g, i);
-    add_members(w, i);
+    add_members(w, g, i, user);
     if (!link_authenticated_request(g))
         inhibition_put_targets(w, i);
     add_acks(w, i);

@@ -95,6 +95,17 @@ def test_the_first_response_has_the_summary_and_changes_nothing(world):
     assert world.states()["DiskFull"] == "triggered"
 
 
+def test_the_view_has_the_product_colors_and_fits_in_the_first_packets(world):
+    body = fetch(world.link("/page", "?i="), Accept_Encoding="gzip")[2]
+    assert len(body) < 3000
+    page, sheet = gzip.decompress(body).decode(), fetch(world.url("g1") + "/web/style.css")[2].decode()
+    assert "<section class=Triggered><mark>Triggered</mark>" in page
+    names = set(re.findall(r"--[\w-]+(?=:#)", page))
+    assert "--critical" in names
+    for name in names:
+        assert re.findall(name + r":(#\w+)", page) == re.findall(name + r": (#\w+)", sheet)
+
+
 def test_a_wrong_key_shows_nothing_and_changes_nothing(world):
     link = world.link("/page", "?i=")
     for post in (False, True):
@@ -145,7 +156,7 @@ def test_the_link_shows_new_alerts_and_can_acknowledge_them(world):
     wait_for("the new alert", 60, lambda: b"1 new alert" in fetch(link)[2])
     body = fetch(link)[2]
     assert b"<button id=ack name=force>" in body and b"<ul id=alerts><li><mark>New</mark> db2 is full" in body
-    assert body.count(b"<li>") == 2 and b"instance=db2" in body and b"javascript:" not in body
+    assert body.count(b"<li>") == 2 and b"instance: <b>db2</b>" in body and b"javascript:" not in body
     body = fetch(link, post=True, form=b"force=")[2]
     assert b"Acknowledged by ann" in body and b"new alert" not in body
 
@@ -161,7 +172,7 @@ def test_a_snooze_shows_its_end_and_needs_a_valid_duration(world):
     link = world.link("/page", "?i=")
     status, _, body = fetch(link + "&do=snooze&for=soon", post=True)
     assert status == 400 and b"Not snoozed" in body
-    assert re.search(rb"Snoozed by ann until [-\d]{10} \d\d:\d\d UTC", fetch(link + "&do=snooze&for=1h", post=True, form=b"force=")[2])
+    assert re.search(rb"Snoozed by ann until \d+ \w+ \d\d:\d\d UTC", fetch(link + "&do=snooze&for=1h", post=True, form=b"force=")[2])
 
 
 @needs_browser
