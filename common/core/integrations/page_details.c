@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-#define TITLE_SITES 2 /* Number of sites that a page's title names. */
+#define TITLE_SITES 4 /* Number of sites that a page's title names. */
 
 static const struct {
     struct page_field field;
@@ -38,6 +38,8 @@ size_t page_fields(const struct notice *n, struct page_field *ret)
             continue;
         ret[found] = fields[i].field;
         if (fields[i].sites && sites_n <= TITLE_SITES)
+            ret[found].brief = false;
+        if (fields[i].firing && p->follows_wait) /* "Step 2" would suggest an escalation. */
             ret[found].brief = false;
         found++;
     }

@@ -94,6 +94,7 @@ struct notice_page {
     struct str severity;
     struct str ack_url; /* URL for acknowledging the incident, or "" if unknown. */
     bool low_urgency;
+    bool follows_wait; /* The only earlier step was a `wait`, which paged no one. */
     const struct notice_digest *digest; /* NULL if the notice is about one incident. */
 };
 

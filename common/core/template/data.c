@@ -54,7 +54,7 @@ static struct tv page_time(struct arena *a, const struct notice_page *p, int64_t
 static struct tv incident_value(struct arena *a, const struct notice_page *p)
 {
     static const struct notice_page none;
-    struct tv *f = ARENA_ARRAY(a, struct tv, 19), *sites;
+    struct tv *f = ARENA_ARRAY(a, struct tv, 20), *sites;
     const struct str *shown;
     size_t sites_n;
     bool any = p != NULL;
@@ -83,6 +83,7 @@ static struct tv incident_value(struct arena *a, const struct notice_page *p)
     f[16] = tv_int((int64_t)p->suppressed_alerts);
     f[17] = tv_int((int64_t)p->expired_alerts);
     f[18] = tv_str(p->by_name.n > 0 ? p->by_name : p->by);
+    f[19] = tv_bool(p->follows_wait);
     return (struct tv){.type = TVT_INCIDENT, .fields = f};
 }
 

@@ -32,13 +32,13 @@ static const char *const data_json[] = {"receiver",
                                         "externalURL",
                                         NULL};
 static const char *const incident_fields[] = {
-    "ID",     "Title",   "URL",        "Sites",   "Team",    "Severity", "OpenedAt",
-    "Step",   "Round",   "Reason",     "By",      "Comment", "EndedAt",  "Phase",
-    "Detail", "Urgency", "Suppressed", "Expired", "ByName",  NULL};
-static const char *const incident_json[] = {"id",       "title",      "url",     "sites",  "team",
-                                            "severity", "openedAt",   "step",    "round",  "reason",
-                                            "by",       "comment",    "endedAt", "phase",  "detail",
-                                            "urgency",  "suppressed", "expired", "byName", NULL};
+    "ID",     "Title",   "URL",        "Sites",   "Team",    "Severity",    "OpenedAt",
+    "Step",   "Round",   "Reason",     "By",      "Comment", "EndedAt",     "Phase",
+    "Detail", "Urgency", "Suppressed", "Expired", "ByName",  "FollowsWait", NULL};
+static const char *const incident_json[] = {
+    "id",     "title",   "url",        "sites",   "team",    "severity",    "openedAt",
+    "step",   "round",   "reason",     "by",      "comment", "endedAt",     "phase",
+    "detail", "urgency", "suppressed", "expired", "byName",  "followsWait", NULL};
 
 const struct tv_type_row *tv_row(enum tv_type type)
 {

@@ -1,6 +1,8 @@
 #include "global/core/paging/page_content.h"
 
 #include "common/base/hash.h"
+#include "common/base/text/readable_time.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
@@ -23,6 +25,8 @@
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alerts.h"
+
+#define TWILIO_SID_N 34
 
 /* Builds the only alert of an incident without members, because receivers expect at least one. A
  * system incident has its own alert. Any other incident gets a placeholder, for example after its
@@ -229,6 +233,8 @@ static struct notice_page *page_details(const struct global *g, const struct pag
     page->round = p->at.round;
     page->first_round = p->at.first_round;
     page->step = (unsigned)p->at.step;
+    page->follows_wait =
+        p->at.first_paging_step > 1 && p->at.step == 1 && p->at.round == p->at.first_round;
     page->target = arena_str(a, str_from(p->target));
     page->reason = arena_str(a, displayed_reason(p, a));
     page->dedup_key = arena_str(a, str_from(p->dedup_key));
@@ -247,6 +253,22 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
 
     service_page_continue(g, p, page, a);
     return build_notice(g, p->incident, page, a);
+}
+
+/* The comment of an answer by phone ends with Twilio's ID, which detects a repeated callback but
+ * means nothing to a reader. */
+static struct str without_twilio_sid(struct str comment)
+{
+    static const struct str methods[] = {STR_INIT("via phone call"), STR_INIT("via text message")};
+
+    for (size_t n = 0; n < ARRAY_SIZE(methods); n++) {
+        struct str rest = str_sub(comment, methods[n].n + 1, comment.n);
+        bool is_sid = rest.n == TWILIO_SID_N && !str_contains(rest, STR(" "));
+
+        if (is_sid && str_starts(comment, methods[n]))
+            return methods[n];
+    }
+    return comment;
 }
 
 /* Adds the user who acknowledged, resolved or reassigned the incident, if any, and their
@@ -274,7 +296,7 @@ static void add_author(const struct incident *i, struct notice_page *page, struc
         }
     }
     page->by = arena_str(a, str_from(by));
-    page->comment = arena_str(a, str_from(comment));
+    page->comment = arena_str(a, without_twilio_sid(str_from(comment)));
 }
 
 /* Returns whether a later generation of the incident is open. A resolved notification can be late

@@ -50,7 +50,9 @@ static const struct defaults_row rows[] = {
              "{{ .ExternalURL }}/#/alerts?receiver={{ urlquery .Receiver }}{{ end }}"},
     {"__subject",
      PAGE_OR("__tocsin_title",
-             "{{ if " IS_USER_NOTICE " }}{{ .GroupLabels.alertname }}{{ else }}"
+             "{{ if " IS_USER_NOTICE " }}{{ .GroupLabels.alertname }}"
+             "{{ else if eq .NotificationReason \"test\" }}"
+             "{{ if ne .Status \"firing\" }}Resolved: {{ end }}Test page from tocsin{{ else }}"
              "[{{ toUpper .Status }}{{ if eq .Status \"firing\" }}:{{ len .Alerts.Firing }}"
              "{{ end }}] {{ join \" \" .GroupLabels.Values }} "
              "{{ if lt (len .GroupLabels) (len .CommonLabels) }}"

@@ -20,19 +20,19 @@
 #define IF_DIGEST "{{ if .Digest }}"
 
 /* clang-format off */
-/* Truncates the value `of` to `n` characters and adds "..", so that a long name does not push the
- * rest of the title off the screen. */
-#define TRUNCATED(of, n) \
-    "{{ $short := printf \"%.*s\" " n " " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
+/* Appends a name. The limit only keeps a runaway label from displacing the rest of a message. */
+#define WHOLE(of) \
+    "{{ $short := printf \"%.64s\" " of " }}{{ $short }}{{ if ne $short " of " }}..{{ end }}"
 
 /* Appends what distinguishes the incident `of` from others with its title, such as " (db)". */
-#define DETAIL(of) "{{ with " of ".Detail }} (" TRUNCATED(".", "24") "){{ end }}"
-/* Appends the first sites of the incident `of`, such as " at ams1, fra1 and 2 more". */
+#define DETAIL(of) "{{ with " of ".Detail }} (" WHOLE(".") "){{ end }}"
+/* Appends up to four sites of the incident `of`, or else " at ams1, fra1, lon1 and 2 more sites". */
 #define AT_SITES(of) \
-    "{{ range $i, $site := " of ".Sites }}{{ if lt $i 2 }}" \
-        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" TRUNCATED("$site", "18") \
+    "{{ $sites := " of ".Sites }}" \
+    "{{ range $i, $site := $sites }}{{ if or (lt $i 3) (eq (len $sites) 4) }}" \
+        "{{ if eq $i 0 }} at {{ else }}, {{ end }}" WHOLE("$site") \
     "{{ end }}{{ end }}" \
-    "{{ if gt (len " of ".Sites) 2 }} and {{ len (slice " of ".Sites 2) }} more{{ end }}"
+    "{{ if gt (len $sites) 4 }} and {{ len (slice $sites 3) }} more sites{{ end }}"
 /* clang-format on */
 
 struct defaults_row {

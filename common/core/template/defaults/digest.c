@@ -5,7 +5,7 @@
 /* Formatting is disabled so that line breaks can follow the structure of the templates. */
 /* clang-format off */
 
-#define NAME TRUNCATED(".Title", "40") DETAIL("")
+#define NAME WHOLE(".Title") DETAIL("")
 
 #define COUNT(field, words) \
     "{{ with .Digest." field " }}{{ $separator }}{{ . }} " words "{{ $separator = \", \" }}{{ end }}"
@@ -14,7 +14,7 @@
  * resolved, 3 acknowledged". */
 #define TITLE \
     "{{ if .Digest.Triggered }}" \
-        "{{ with .Incident.Team }}" TRUNCATED(".", "12") ": {{ end }}" \
+        "{{ with .Incident.Team }}" WHOLE(".") ": {{ end }}" \
         "{{ .Digest.Count }} incidents" AT_SITES(".Incident") \
         "{{ with index .Digest.Incidents 0 }}, including " NAME "{{ end }}" \
     "{{ else }}{{ $separator := \": \" }}{{ .Digest.Count }} incident updates" \
@@ -28,7 +28,7 @@
     "{{ $why := reReplaceAll \":.*\" \"\" .Reason }}" \
     "{{ if and .Expired (eq $why \"resolved\") (not .By) }}: its sender stopped reporting" \
     "{{ else if eq $why \"acknowledged\" \"resolved\" \"reassigned\" }}: {{ $why }}" \
-        "{{ with .By }} by " TRUNCATED(".", "20") "{{ end }}" \
+        "{{ with .By }} by " WHOLE(".") "{{ end }}" \
     "{{ else if eq $why \"fires_again\" \"firing_again\" }}: firing again" \
     "{{ else if eq $why \"responder\" }}: help requested" \
     "{{ else if eq $why \"given\" }}: assigned to you" \

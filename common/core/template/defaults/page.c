@@ -49,7 +49,8 @@
         "{{ $sentence = printf \"This incident now affects %d sites.\" (len .Incident.Sites) }}" \
     "{{ else }}" \
         "{{ if gt .Incident.Round 1 }}{{ $again = printf \"round %d\" .Incident.Round }}" \
-        "{{ else if gt .Incident.Step 1 }}{{ $again = printf \"step %d\" .Incident.Step }}" \
+        "{{ else if and (gt .Incident.Step 1) (not .Incident.FollowsWait) }}" \
+            "{{ $again = printf \"step %d\" .Incident.Step }}" \
         "{{ else if .Incident.Phase }}{{ $again = \"escalated\" }}{{ end }}" \
         "{{ if eq $why \"standby\" }}" \
             "{{ $sentence = \"Sent directly by the site because it cannot reach a global " \
@@ -75,24 +76,23 @@
     "problem may persist."
 #define SUPPRESSED "{{ . }} other alert{{ if gt . 1 }}s are{{ else }} is{{ end }} firing but suppressed."
 
-#define BY "{{ with .Incident.By }} by " TRUNCATED(".", "10") "{{ end }}: "
+#define BY "{{ with .Incident.By }} by " WHOLE(".") "{{ end }}: "
 
 #define TITLE \
-    PAGE_REASON "{{ $room := 24 }}" \
+    PAGE_REASON \
     "{{ if eq .Status \"acknowledged\" }}Acknowledged" BY \
-    "{{ else if eq .Status \"reassigned\" }}Reassigned to " TRUNCATED(".Incident.Team", "12") BY \
+    "{{ else if eq .Status \"reassigned\" }}Reassigned to " WHOLE(".Incident.Team") BY \
     "{{ else if eq .Status \"replaced\" }}Replaced by a new page: " \
     "{{ else if ne .Status \"firing\" }}" \
         "{{ if eq $why \"fires_again\" }}Firing again: " \
         "{{ else if .Incident.By }}Resolved" BY \
         "{{ else if " ALL_EXPIRED " }}No longer reported: {{ else }}Resolved: {{ end }}" \
     "{{ else if $again }}" \
-        "{{ with .Incident.Team }}" TRUNCATED(".", "12") ", {{ end }}{{ $again }}: " \
-    "{{ else }}{{ $room = 30 }}" \
-        "{{ with .Incident.Team }}" TRUNCATED(".", "20") ": {{ end }}" \
+        "{{ with .Incident.Team }}" WHOLE(".") ", {{ end }}{{ $again }}: " \
+    "{{ else }}" \
+        "{{ with .Incident.Team }}" WHOLE(".") ": {{ end }}" \
     "{{ end }}" \
-    "{{ if not (or .Incident.Sites (eq .Status \"reassigned\")) }}{{ $room = 42 }}{{ end }}" \
-    TRUNCATED(".Incident.Title", "$room") DETAIL(".Incident") AT_SITES(".Incident")
+    WHOLE(".Incident.Title") DETAIL(".Incident") AT_SITES(".Incident")
 
 #define SITES \
     "{{ range $i, $site := .Incident.Sites }}{{ if lt $i 8 }}" \
@@ -120,12 +120,13 @@
 
 #define DIGEST_FACTS \
     "{{ if .Digest.Triggered }}Highest severity: {{ .Incident.Severity }}. {{ end }}" \
-    "{{ if gt (len .Incident.Sites) 2 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
+    "{{ if gt (len .Incident.Sites) 4 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
     CALL("__tocsin_name") "."
 #define FACTS \
     "Severity: {{ .Incident.Severity }}. Started " CALL("__tocsin_since") ". " \
-    "{{ if gt (len .Incident.Sites) 2 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
-    "{{ if and (eq .Status \"firing\") .Incident.Step }}Step " CALL("__tocsin_step") ". {{ end }}" \
+    "{{ if gt (len .Incident.Sites) 4 }}Sites: " CALL("__tocsin_sites") ". {{ end }}" \
+    "{{ if and (eq .Status \"firing\") .Incident.Step (not .Incident.FollowsWait) }}" \
+        "Step " CALL("__tocsin_step") ". {{ end }}" \
     "{{ if .Incident.EndedAt.After .Incident.OpenedAt }}Resolved after " CALL("__tocsin_took") \
     ". {{ end }}" CALL("__tocsin_name") "."
 

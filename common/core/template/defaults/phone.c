@@ -11,6 +11,10 @@
 #define SPOKEN_SUMMARIES \
     "{{ __tocsin_include \"__tocsin_spoken\" . | reReplaceAll `(?m)^- ` `` " \
     "| reReplaceAll `([^.!?:\\s])(\\n|$)` `$1.$2` }}"
+/* A voice cannot pronounce the status that begins Alertmanager's subject. */
+#define SPOKEN_SUBJECT \
+    "{{ __tocsin_include \"__subject\" . | reReplaceAll `^\\[FIRING:\\d+\\] ` `` " \
+    "| reReplaceAll `^\\[RESOLVED\\]` `Resolved:` }}"
 #define SPOKEN_BODY IF_PAGE SPOKEN_SUMMARIES "{{ else }}" SUMMARY "{{ end }}"
 
 #define ALL \
@@ -19,7 +23,7 @@
 
 const struct defaults_row defaults_phone[] = {
     {"twilio.default.text", PAGE_OR("__tocsin_message", CALL("__subject") "\n" SUMMARY)},
-    {"twilio.default.speech", "On-call alert. " CALL("__subject") ". " WARNINGS SPOKEN_BODY},
+    {"twilio.default.speech", "On-call alert. " SPOKEN_SUBJECT ". " WARNINGS SPOKEN_BODY},
     {"twilio.default.key", "Press 1 to acknowledge" ALL "."},
     {"twilio.default.answer",
      "Reply " IF_DIGEST "{{ .Digest.Code }}{{ else }}1{{ end }} to acknowledge" ALL "."},

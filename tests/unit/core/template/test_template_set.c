@@ -191,6 +191,7 @@ static void default_templates_match_alertmanager(void **state)
         {"sns.default.message", MIXED, "see & do\n" BOTH_LISTS},
         {"sns.default.subject", RESOLVED, "[RESOLVED] x 1 "},
         {"telegram.default.message", UNGROUPED, "\n\nAlerts Firing:\n" FIRING_LIST "\n\n\n"},
+        {"twilio.default.speech", MIXED, "On-call alert. x 1 (db). "},
         {"victorops.default.entity_display_name", RESOLVED, "[RESOLVED] x 1 "},
         {"victorops.default.monitoring_tool", MIXED, "Alertmanager"},
         {"victorops.default.state_message", RESOLVED, "\n\nAlerts Resolved:\n" RESOLVED_LIST},
@@ -243,7 +244,7 @@ static void page_shows_team_problem_and_sites(void **state)
         const char *name, *want;
     } cases[] = {
         {PAGE, "__subject", "storage: DiskFull at ams1"},
-        {PAGE_AGAIN, "slack.default.title", "storage, round 3: DiskFull at ams1, fra1 and 1 more"},
+        {PAGE_AGAIN, "slack.default.title", "storage, round 3: DiskFull at ams1, fra1, lis1"},
         {ACKED, "email.default.subject", "Acknowledged by ann: DiskFull at ams1, fra1"},
         {REASSIGNED, "discord.default.title", "Reassigned to storage: DiskFull at ams1, fra1"},
         {PAGE_RESOLVED, "pushover.default.title", "Resolved: DiskFull at ams1"},
@@ -251,7 +252,7 @@ static void page_shows_team_problem_and_sites(void **state)
         {PAGE_AGAIN, "pushover.default.message",
          CPU "\n"
              "This incident is unacknowledged.\n" LINE
-             " Sites: ams1, fra1, lis1. Step 2, round 3. Incident a844be45 (possible duplicate: "
+             " Step 2, round 3. Incident a844be45 (possible duplicate: "
              "failover)."},
         {ACKED, "pushover.default.message", "ann: # on *it*\n" CPU "\n" LINE " Incident a844be45."},
         {PAGE_RESOLVED, "pushover.default.message",
@@ -475,17 +476,15 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
     template_set_free(set);
 }
 
-/* Long names are shortened so that team, title and site fit in the 80 characters that a lock screen
- * shows. */
-static void long_names_are_shortened_in_the_title(void **state)
+static void the_title_has_whole_names(void **state)
 {
-    static const struct str long_sites[] = {STR_INIT("a-site-with-a-very-long-name"),
-                                            STR_INIT("b")};
+    static const struct str long_sites[] = {STR_INIT("a-site-with-a-very-long-name"), STR_INIT("b"),
+                                            STR_INIT("c"), STR_INIT("d"), STR_INIT("e")};
     const struct notice_page p = {.incident = STR("a844be45d77a7a480646b82b"),
                                   .title = STR("KubePersistentVolumeFillingUpInNamespace"),
                                   .team = STR("platform-infrastructure-storage"),
                                   .affected_sites = long_sites,
-                                  .affected_sites_n = 2};
+                                  .affected_sites_n = 5};
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct notice n = notices[PAGE];
     struct arena *a = arena_new(0);
@@ -499,8 +498,8 @@ static void long_names_are_shortened_in_the_title(void **state)
                                       data_from_notice(a, &n, (struct labels){0}), &env, a, &got,
                                       &err),
                      0);
-    assert_str_eq(str_sub(got, 0, 80), "platform-infrastruct..: KubePersistentVolumeFillingUpI.. "
-                                       "at a-site-with-a-very..");
+    assert_str_eq(got, "platform-infrastructure-storage: KubePersistentVolumeFillingUpInNamespace "
+                       "at a-site-with-a-very-long-name, b, c and 2 more sites");
     arena_free(a);
     template_set_free(set);
 }
@@ -793,7 +792,7 @@ int main(void)
         cmocka_unit_test(shift_notifications_are_short),
         cmocka_unit_test(title_without_sites_can_be_longer),
         cmocka_unit_test(long_alert_list_is_truncated_with_a_count),
-        cmocka_unit_test(long_names_are_shortened_in_the_title),
+        cmocka_unit_test(the_title_has_whole_names),
         cmocka_unit_test(templates_see_the_incident_and_the_user),
         cmocka_unit_test(list_templates_accept_a_list_of_alerts),
         cmocka_unit_test(html_email_lists_and_escapes_every_alert),

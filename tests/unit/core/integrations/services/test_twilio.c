@@ -39,7 +39,7 @@ static void sms_and_call_requests_follow_the_configuration(void **state)
          CALL_SAYS("", "a+%26lt%3B+b+%26amp%3B+%26%2334%3Bc%26%2334%3B")},
         {ACCOUNT ", way: call, speech: x, language: de-DE, voice: Polly.Vicki}",
          CALL_SAYS("+language%3D%22de-DE%22+voice%3D%22Polly.Vicki%22", "x")},
-        {ACCOUNT ", way: call}", CALL_SAYS("", "On-call+alert.+%5BFIRING%3A1%5D+HighLatency+%28web-"
+        {ACCOUNT ", way: call}", CALL_SAYS("", "On-call+alert.+HighLatency+%28web-"
                                                "1+checkout+critical%29.+Latency+is+high")},
     };
 
