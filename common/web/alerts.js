@@ -1,6 +1,6 @@
 /* The alerts view. It groups alerts as they are notified, or by labels that the user chooses, and keeps its filter
  * in the URL. The node counts the alerts and sends only the first few of each group, so the view stays small however
- * many alerts there are. */
+ * many alerts there are. On a wide screen, each alert has one line until the user expands its group. */
 import { complete } from "./complete.js";
 import { icon } from "./icons.js";
 import { parseFragment } from "./links.js";
@@ -27,9 +27,11 @@ const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"
 const STATE_LABELS = { active: "Active", silenced: "Silenced", inhibited: "Inhibited", muted: "Muted" };
 /** @type {Map<string | undefined, import("./ui.js").Tone>} */
 const SEVERITY_TONES = new Map([["critical", "critical"], ["page", "critical"], ["error", "critical"], ["warning", "warning"], ["info", "info"]]);
+// A line may have no room for all labels, so those that identify an alert come first. The severity also has a badge.
+const LABEL_RANKS = new Map([["alertname", -3], ["instance", -2], ["site", -1], ["job", 1], ["severity", 2]]);
 const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups, or alerts per group, to request.
 // Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.
-const TOP_PX = 140, GROUP_PX = 56, ALERT_PX = 40, NOTE_PX = 20;
+const TOP_PX = 140, LINE_PX = 24;
 const REST_MS = 20; // Delay that lets the first groups appear before the rest are rendered.
 const SLICE_MS = 8; // Longest time spent rendering before yielding to user input.
 
@@ -38,6 +40,8 @@ const SLICE_MS = 8; // Longest time spent rendering before yielding to user inpu
  * @type {{response?: List, address: string, made: number}}
  */
 const last = { address: "", made: 0 };
+/** @type {Set<string>} The keys of the groups that the user has expanded. */
+const expanded = new Set();
 
 /**
  * Builds the API query string from the view's parameters.
@@ -96,10 +100,13 @@ function narrower(address) {
 
 /**
  * @param {Narrow} narrow
- * @param {string[]} texts The matchers to show.
+ * @param {Record<string, string>} labels
+ * @param {Record<string, string>} omitted Labels that are already shown elsewhere.
  * @returns {HTMLElement}
  */
-function chips(narrow, texts) {
+function chips(narrow, labels, omitted) {
+  const own = Object.entries(labels).filter(([name]) => !Object.hasOwn(omitted, name));
+  const texts = matchers.of(Object.fromEntries(own.sort(([a], [b]) => (LABEL_RANKS.get(a) || 0) - (LABEL_RANKS.get(b) || 0))));
   return element("div", { class: "labels", title: "Select a label to add it to the filter" }, ...texts.map(one =>
     element("a", { class: "chip", href: narrow([one]) }, one)));
 }
@@ -150,17 +157,17 @@ function reuseIfUnchanged(response, address) {
  * @returns {HTMLElement}
  */
 function row(narrow, a, groupLabels, shownDescription) {
-  const { summary, description, message, runbook_url: runbook, ...more } = a.annotations, names = Object.keys(a.labels);
-  const headline = summary || message || description || "", why = suppressionReasons(a), texts = matchers.of(a.labels), exactly = matchers.filter(texts);
+  const { summary, description, message, runbook_url: runbook, ...more } = a.annotations;
+  const headline = summary || message || description || "", why = suppressionReasons(a), exactly = matchers.filter(matchers.of(a.labels));
   const links = element("div", { class: "alert-links" }, age(a.starts_at), element("a", { href: `#/silences/new?${exactly}` }, "Silence"),
-    element("a", { href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
+    element("a", { class: "detail", href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
   if (runbook) links.append(link(runbook, "Runbook"));
-  if (a.generator_url) links.append(link(a.generator_url, "Source"));
+  if (a.generator_url) links.append(element("span", { class: "detail" }, link(a.generator_url, "Source")));
   const body = element("div", {});
-  if (headline) body.append(element("div", { class: "text" }, headline));
-  body.append(chips(narrow, texts.filter((_, n) => groupLabels[names[n] || ""] === undefined)));
-  if (description && description !== headline && description !== shownDescription) body.append(element("div", { class: "text soft" }, description));
-  for (const [name, text] of Object.entries(more)) body.append(element("div", { class: "text soft" }, `${name}: `, link(text, text)));
+  if (headline) body.append(element("div", { class: "text headline", title: headline }, headline));
+  body.append(chips(narrow, a.labels, groupLabels));
+  if (description && description !== headline && description !== shownDescription) body.append(element("div", { class: "text soft detail" }, description));
+  for (const [name, text] of Object.entries(more)) body.append(element("div", { class: "text soft detail" }, `${name}: `, link(text, text)));
   if (why.length) body.append(element("div", { class: "suppression" }, icon("muted"), " ", ...why));
   return element("li", { class: why.length ? "alert soft neutral" : `alert ${SEVERITY_TONES.get(a.labels.severity) || "neutral"}`,
     "data-key": a.fingerprint + (a.labels.site || "") }, body, links);
@@ -205,24 +212,46 @@ function silenceLink(address, more, text, kind) {
 }
 
 /**
+ * Creates the button that shows all labels, annotations and links of a group.
+ * @param {string} key
+ * @param {string} title
+ */
+function expandButton(key, title) {
+  const toggle = element("button", { type: "button", class: "expand", "aria-label": `Details of ${title}`, title: "Details",
+    "aria-expanded": String(expanded.has(key)) }, icon("right"));
+  toggle.addEventListener("click", () => {
+    if (!expanded.delete(key)) expanded.add(key);
+    toggle.setAttribute("aria-expanded", String(expanded.has(key)));
+    toggle.parentElement?.classList.toggle("dense", !expanded.has(key));
+  });
+  return toggle;
+}
+
+/**
  * @param {Narrow} narrow
  * @param {URLSearchParams} address
  * @param {Group} g
  * @returns {HTMLElement}
  */
 function card(narrow, address, g) {
-  const name = g.labels.alertname || (g.alerts === 1 && g.shown[0]?.labels.alertname) || "", complete = g.alerts === g.shown.length;
-  // Labels that all the alerts share are shown once, on the group.
-  const groupLabels = { ...(complete ? shared(g.shown.map(a => a.labels)) : {}), ...g.labels };
+  const single = g.alerts === 1, complete = g.alerts === g.shown.length, key = JSON.stringify([g.labels, g.receiver]);
+  const name = g.labels.alertname || (single && g.shown[0]?.labels.alertname) || "", title = name || matchers.of(g.labels).join(", ") || "Ungrouped";
+  /** @type {Record<string, string>} */
+  const inTitle = name ? { alertname: name } : {};
+  // Labels that the listed alerts share are shown once, on the group. A single alert keeps its labels on its own line.
+  const groupLabels = single ? inTitle : { ...shared(g.shown.map(a => a.labels)), ...g.labels };
+  const sharedChips = chips(narrow, groupLabels, inTitle);
+  if (!complete && sharedChips.hasChildNodes()) sharedChips.prepend(`First ${g.shown.length}: `);
   const { description = "" } = complete && g.shown.every(a => a.annotations.summary || a.annotations.message) ? shared(g.shown.map(a => a.annotations)) : {};
-  return element("li", { class: "card alert-group", "data-key": JSON.stringify([g.labels, g.receiver]) },
-    element("h2", {}, name || matchers.of(g.labels).join(", ") || "Ungrouped",
+  return element("li", { class: `card alert-group${single ? " single" : ""}${expanded.has(key) ? "" : " dense"}`, "data-key": key },
+    expandButton(key, title),
+    element("h2", {}, element("span", { class: "group-name", title }, title),
       ...(g.severity ? [" ", badge(g.severity, SEVERITY_TONES.get(g.severity) || "neutral")] : []),
       " ", element("span", { class: "soft" }, `${count(g.alerts, "alert")}${g.receiver ? ` · receiver: ${g.receiver}` : ""}`,
         g.muted_by?.length ? ` · muted by ${g.muted_by.join(", ")}` : "")),
     ...(g.alerts > 1 ? silenceLink(address, groupMatchers(address, g), "Silence group", "group-link") : []),
-    chips(narrow, matchers.of(Object.fromEntries(Object.entries(groupLabels).filter(([label]) => label !== "alertname")))),
-    ...(description ? [element("div", { class: "text soft" }, description)] : []),
+    sharedChips,
+    ...(description ? [element("div", { class: "text soft detail" }, description)] : []),
     element("ul", { class: "plain" }, ...g.shown.map(a => row(narrow, a, groupLabels, description))),
     ...moreAlertsLink(narrow, address, g));
 }
@@ -279,10 +308,7 @@ function noAlerts(address) {
  */
 function visibleGroupCount(groups) {
   let n = 0;
-  for (let px = innerHeight - TOP_PX; px > 0 && n < groups.length; n++) {
-    px -= GROUP_PX;
-    for (const { annotations: { runbook_url: _, ...notes } } of groups[n]?.shown || []) px -= ALERT_PX + NOTE_PX * Object.keys(notes).length;
-  }
+  for (let px = innerHeight - TOP_PX; px > 0 && n < groups.length; n++) px -= LINE_PX * (groups[n]?.shown.length || 1);
   return n;
 }
 

@@ -17,7 +17,7 @@ const NAVIGATION = edge ? [
   "System", ["sites", "Sites", "server", "d"], ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
 ];
 // Selects the main link of each list item.
-const LINES = "main a.name, main h2 > a, main .alert a:first-of-type:not(.chip)";
+const LINES = "main a.name, main h2 > a, main .alert-links > a:first-of-type";
 const ANNOUNCE_INTERVAL_MS = 15000; // Minimum interval between screen reader announcements.
 const liveRegion = element("div", { class: "unseen", role: "status", id: "voice" });
 let announcedAt = 0, timer = 0;

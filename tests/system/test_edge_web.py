@@ -134,7 +134,9 @@ def test_whoever_types_loses_nothing(tmp_path: Path) -> None:
                   alert("Load", "db1", summary="high", description=text)]
         assert edge.send("POST", "/api/v2/alerts", json.dumps(alerts), JSON).status == 200
         screen.open(url)
-        assert screen.until("3 alerts, 3 active.").count(text) == 2  # of all alerts of a group: once
+        screen.until("3 alerts, 3 active.")
+        screen.run("document.querySelectorAll('.expand').forEach(button => button.click())")
+        assert screen.text().count(text) == 2  # of all alerts of a group: once
         assert "Silence all" not in screen.text()  # that would be everything
         screen.type("#filter", 'alertname="DiskFull"\n, inst')
         screen.until("2 alerts, 2 active.")

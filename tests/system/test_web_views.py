@@ -230,7 +230,7 @@ def test_the_main_tasks_work_by_keyboard(night: Night) -> None:
 
 
 def test_a_long_list_renders_its_first_screen_first(night: Night) -> None:
-    many = [alert(f"Many{n}", "db1", "info", "storage", n, "a note") for n in range(30)]
+    many = [alert(f"Many{n}", "db1", "info", "storage", n, "a note") for n in range(45)]
     night.world.fire("fra1", many)
     night.show("status", "fra1/e1")
     night.screen.run("""const count = () => document.querySelectorAll("#alerts > li").length;
@@ -238,14 +238,14 @@ def test_a_long_list_renders_its_first_screen_first(night: Night) -> None:
           .observe(document.body, { childList: true, subtree: true });
         location.hash = "#/alerts?filter=%7Balertname%3D~%22Many.*%22%7D&group=alertname";""")
     names = "return [...document.querySelectorAll('#alerts > li > h2')].map(e => e.textContent.split(' ')[0])"
-    wait_for("all groups", 60, lambda: len(night.screen.run(names)) >= 30)
-    assert night.screen.run(names) == [f"Many{n}" for n in range(30)], "the newest first"
-    assert night.screen.run("return first") < 30
+    wait_for("all groups", 60, lambda: len(night.screen.run(names)) >= 45)
+    assert night.screen.run(names) == [f"Many{n}" for n in range(45)], "the newest first"
+    assert night.screen.run("return first") < 45
 
     # The groups below the screen are removed while another list loads, and they return if the user goes back immediately.
     night.screen.run("""const before = location.hash;
         addEventListener("hashchange", () => { window.left = document.querySelectorAll("#alerts > li").length; location.hash = before; },
           { once: true });
         location.hash = "#/alerts?filter=%7Ba%3D%22b%22%7D";""")
-    assert wait_for("the other list to be asked for", 60, lambda: night.screen.run("return window.left")) < 30
-    wait_for("all groups again", 60, lambda: len(night.screen.run(names)) == 30)
+    assert wait_for("the other list to be asked for", 60, lambda: night.screen.run("return window.left")) < 45
+    wait_for("all groups again", 60, lambda: len(night.screen.run(names)) == 45)
