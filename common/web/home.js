@@ -1,11 +1,13 @@
-/* The home view, which shows whether the user is on call, the user's incidents and shifts, and the overall state. */
+/* The home view, which shows whether the user is on call, the user's incidents, teams and shifts, and the overall state. */
 import { openAway } from "./home_away.js";
 import { contactsPanel } from "./home_contacts.js";
+import { incidentPanels, isPagedFirst, loadTeams, onCallLine } from "./home_teams.js";
 import { icon } from "./icons.js";
 import { incidentPanel } from "./incident_panel.js";
 import { loadOpenCounts } from "./open_counts.js";
 import { callApi, element } from "./page.js";
 import { duration, scheduleLink, teamLink } from "./paging_text.js";
+import { openCalendar } from "./schedule_dialogs.js";
 import { absenceText, loadGroups, openGroup, removedBanners } from "./schedule_groups.js";
 import { myZone } from "./schedule_period.js";
 import { healthBadge, healthSummary, worstFirst } from "./sites.js";
@@ -19,18 +21,25 @@ import { button, emptyState, heading, padded, panel, stat, table } from "./ui.js
 
 const MAX_SHIFTS = 6, MAX_SITES = 8, MAX_ROLES = 5;
 
-/** @param {Shifts} mine */
-function onCallCard({ on_call: onCall, shifts, roles }) {
+/**
+ * A permanent role counts as being on call only if it is paged first. Otherwise a team lead would never be off call.
+ * @param {Shifts} mine
+ * @param {import("./home_teams.js").Team[]} teams
+ */
+function onCallCard({ user, shifts, roles }, teams) {
   const next = shifts.find(s => !s.current);
+  const onCall = shifts.some(s => s.current) || teams.some(team => isPagedFirst(team, user));
+  const offCall = roles.length ? "You are an escalation contact" : "You are not on call";
   const lines = [
     ...shifts.filter(s => s.current).map(s => ["Schedule ", scheduleLink(s.schedule),
       ...(s.until ? [" until ", when(s.until), ` · ${timeDistance(s.until)} left`] : [", with no end scheduled"])]),
-    ...roles.slice(0, MAX_ROLES).map(r => ["Always on call for team ", teamLink(r.team), ` (${r.role})`]),
+    ...roles.slice(0, MAX_ROLES).map(r => ["Team ", teamLink(r.team), ` can page you at any time (${r.role})`]),
     ...(roles.length > MAX_ROLES ? [[`And ${roles.length - MAX_ROLES} more`]] : []),
+    ...teams.filter(team => !isPagedFirst(team, user)).map(onCallLine),
     ...(!onCall && next ? [[`Your next shift starts in ${timeDistance(next.from)}: `, when(next.from)]] : []),
   ];
-  return element("div", { id: "on-call", class: `card ${onCall ? "fine" : "neutral"}` }, icon(onCall ? "bell" : "muted"),
-    element("div", {}, element("h2", {}, onCall ? "You are on call" : "You are not on call"), ...lines.map(line => element("div", {}, ...line))));
+  return element("div", { id: "on-call", class: `card ${onCall ? "fine" : "neutral"}` }, icon(onCall || roles.length ? "bell" : "muted"),
+    element("div", {}, element("h2", {}, onCall ? "You are on call" : offCall), ...lines.map(line => element("div", {}, ...line))));
 }
 
 /** @param {string} name */
@@ -62,7 +71,9 @@ function shiftsPanel({ user, shifts, complete_until: completeUntil }, absences) 
       { name: "Until", kind: "wide", cell: s => s.until ? when(s.until) : "No end scheduled" },
       { name: "Length", kind: "optional", cell: s => s.until && !s.current ? duration(Date.parse(s.until) - Date.parse(s.from)) : "" },
     ], shifts.slice(0, MAX_SHIFTS)) : emptyState("calendar", "No upcoming shifts", "You have no shift before ", when(completeUntil), ".")],
-  button("I'm away", () => openAway(user), { shape: "calendar", attributes: { id: "away", "aria-haspopup": "dialog" } }));
+  element("div", { class: "line" },
+    button("Calendar URL", () => openCalendar(user, "users"), { shape: "calendar", attributes: { id: "calendar", "aria-haspopup": "dialog" } }),
+    button("I'm away", () => openAway(user), { shape: "calendar", attributes: { id: "away", "aria-haspopup": "dialog" } })));
 }
 
 /** @param {import("./sites.js").Site[]} all */
@@ -92,18 +103,20 @@ function totals({ triggered, acknowledged }, sites) {
 export async function homeView(run) {
   /** @type {import("./home_contacts.js").Profile} */
   const me = await callApi("api/v1/me");
-  /** @type {[Shifts | undefined, HTMLElement, import("./open_counts.js").OpenCounts, import("./sites.js").SiteList,
+  /** @type {Shifts | undefined} */
+  const shifts = me.is_user ? await callApi("api/v1/shifts") : undefined;
+  const ownTeams = shifts ? await loadTeams([...shifts.roles.map(r => r.team), ...me.teams]) : [];
+  /** @type {[HTMLElement[] | HTMLElement, import("./open_counts.js").OpenCounts, import("./sites.js").SiteList,
    *   import("./schedule_groups.js").Group[], HTMLElement | ""]} */
-  const [shifts, incidents, counts, { sites }, absences, contacts] = await Promise.all([me.is_user ? callApi("api/v1/shifts") : undefined,
-    me.is_user ? incidentPanel("My open incidents", { mine: "true" }, "No incident needs your attention.", run)
-      : incidentPanel("Open incidents", {}, "Incidents appear here when critical alerts fire.", run),
+  const [incidents, counts, { sites }, absences, contacts] = await Promise.all([
+    me.is_user ? incidentPanels(ownTeams, run) : incidentPanel("Open incidents", {}, "Incidents appear here when critical alerts fire.", run),
     loadOpenCounts(), callApi("api/v1/sites"), me.is_user ? loadGroups({}) : [], me.is_user ? contactsPanel(me) : ""]);
   const teams = me.teams.flatMap((name, n) => [n ? ", " : me.teams.length > 1 ? "Your teams: " : "Your team: ", teamLink(name)]);
   document.title = `${counts.triggered ? `● ${counts.triggered} · ` : ""}Home`;
   return [
     heading("Home", { ...(teams.length ? { about: teams } : {}), news: `${counts.triggered} triggered, ${counts.acknowledged} acknowledged, ${healthSummary(sites)}` }),
-    element("div", { class: "home-top" }, shifts ? onCallCard(shifts) : notAUserCard(me.name), totals(counts, sites)),
-    incidents,
+    element("div", { class: "home-top" }, shifts ? onCallCard(shifts, ownTeams) : notAUserCard(me.name), totals(counts, sites)),
+    ...[incidents].flat(),
     shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts, absences), sitesPanel(sites)), contacts) : sitesPanel(sites),
   ];
 }

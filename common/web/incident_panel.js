@@ -5,6 +5,23 @@ import { emptyState, panel } from "./ui.js";
 
 const MAX_INCIDENTS = 8;
 
+/** @param {Record<string, string>} filters */
+export function loadPanelIncidents(filters) {
+  return loadIncidents({ ...filters, limit: String(MAX_INCIDENTS) });
+}
+
+/**
+ * @param {string} title
+ * @param {Record<string, string>} filters
+ * @param {import("./incident_table.js").Listing} listing
+ * @param {import("./incident_table.js").Run} run
+ */
+export function panelOfIncidents(title, filters, { incidents, matching }, run) {
+  const href = `#/incidents?${new URLSearchParams({ state: "open", ...filters })}`;
+  return panel(title, [incidentTable(incidents, run, { label: title })],
+    element("a", { href }, matching > incidents.length ? `View all ${matching.toLocaleString("en-US")}` : "View in list"));
+}
+
 /**
  * @param {string} title
  * @param {Record<string, string>} filters Parameters that both the API and the incident list accept.
@@ -13,9 +30,6 @@ const MAX_INCIDENTS = 8;
  * @returns {Promise<HTMLElement>}
  */
 export async function incidentPanel(title, filters, hint, run) {
-  const { incidents, matching } = await loadIncidents({ ...filters, limit: String(MAX_INCIDENTS) });
-  if (!incidents.length) return panel(title, [emptyState("done", "No open incidents", hint)]);
-  const href = `#/incidents?${new URLSearchParams({ state: "open", ...filters })}`;
-  return panel(title, [incidentTable(incidents, run, { label: title })],
-    element("a", { id: "all-incidents", href }, matching > incidents.length ? `View all ${matching.toLocaleString("en-US")}` : "View in list"));
+  const listing = await loadPanelIncidents(filters);
+  return listing.incidents.length ? panelOfIncidents(title, filters, listing, run) : panel(title, [emptyState("done", "No open incidents", hint)]);
 }
