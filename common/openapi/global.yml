@@ -1652,11 +1652,11 @@ components:
               on_call_hours: {type: number}
         alerts:
           type: array
-          description: The 100 alerts with the most incidents.
+          description: The 100 alerts with the most incidents and flaps. A flap reopens a resolved incident.
           items:
             type: object
             properties: {name: *text, team: *text, incidents: *integer, pages: *integer, night_pages: *integer, wakeups: *integer,
-              messages: *integer, night_messages: *integer, paged_incidents: *integer, night_incidents: *integer}
+              messages: *integer, night_messages: *integer, paged_incidents: *integer, night_incidents: *integer, flaps: *integer}
         alerts_total: *integer
     Heartbeat:
       properties:

@@ -123,10 +123,12 @@ export function alertTable(rows, teamLink) {
   return sortableTable("report-alerts", "Noisiest alerts", [
     { name: "Alert", kind: "primary name", value: a => a.name, cell: a => a.name || "(no name)" },
     { name: "Team", kind: "wide", value: a => a.team, cell: a => a.team && teamLink(a.team) },
+    countColumn("Times fired", a => a.incidents + a.flaps),
     countColumn("Incidents", a => a.incidents),
+    countColumn("Flaps", a => a.flaps),
     countColumn("Messages", a => a.messages),
     countColumn("Night messages", a => a.night_messages),
-  ], rows, "Incidents");
+  ], rows, "Times fired");
 }
 
 /**

@@ -27,7 +27,7 @@ import { banner, button, emptyState, field, heading, panel, refreshView, select,
  * @property {(Figures & {start: string})[]} series
  * @property {(Figures & {team: string})[]} teams
  * @property {(Paging & {user: string, time_zone: string, acknowledged: number, on_call_hours: number})[]} people
- * @property {(Paging & {name: string, team: string, incidents: number})[]} alerts
+ * @property {(Paging & {name: string, team: string, incidents: number, flaps: number})[]} alerts
  * @property {number} alerts_total The number of alerts before the list was limited.
  * @typedef {import("./report_period.js").Choice & {team: string, time_zone: string}} Choice
  */
@@ -37,9 +37,12 @@ function reportPath(parameters) {
   return `api/v1/report?${new URLSearchParams(Object.entries(parameters).filter(([, value]) => value))}`;
 }
 
-/** @param {Choice} choice */
+/**
+ * The address for all teams always has a period, because an address without parameters selects the user's own team.
+ * @param {Choice} choice
+ */
 function reportAddress({ team, period, from, to, time_zone }) {
-  return addressOf("reports", { team, ...(period === "custom" ? { from, to } : period === DEFAULT_PERIOD ? {} : { period }), time_zone });
+  return addressOf("reports", { team, ...(period === "custom" ? { from, to } : team && period === DEFAULT_PERIOD ? {} : { period }), time_zone });
 }
 
 /**
@@ -166,7 +169,7 @@ function content(report, choice) {
     ...(teams.length ? [panel("Teams", [teamTable(teams, teamLink)], csvLink(report, "teams"))] : []),
     ...(alerts.length ? [panel(`Noisiest alerts${limited}`, [alertTable(alerts, teamLink)], csvLink(report, "alerts"))] : []),
     element("p", { class: "soft" }, "The median is the time within which half of the incidents were acknowledged or resolved, and p90 is the time for 90% of them. ",
-      "A digest is one message, however many incidents it lists. ",
+      "A digest is one message, however many incidents it lists. A flap is an alert that fires again and reopens its resolved incident. ",
       "Night is from 22:00 to 07:00 in each person's own time zone. Further pages within an hour of a wake-up do not count as new wake-ups."),
   ];
 }
@@ -176,9 +179,13 @@ function content(report, choice) {
  * @returns {Promise<Node[]>}
  */
 export async function reports(address) {
-  const [team = "", period = "", from = "", to = "", time_zone = ""] = ["team", "period", "from", "to", "time_zone"].map(name => address.get(name) || "");
+  /** @type {[{teams: string[], time_zone?: string}, {teams: {name: string, parent?: string}[]}]} */
+  const [me, { teams }] = await Promise.all([callApi("api/v1/me"), callApi("api/v1/teams")]);
+  const ownTeam = teams.find(t => t.parent && me.teams.includes(t.name))?.name;
+  const team = (address.toString() ? address.get("team") : ownTeam) || "";
+  const [period = "", from = "", to = "", time_zone = ""] = ["period", "from", "to", "time_zone"].map(name => address.get(name) || "");
   const choice = { team, period: from || to ? "custom" : period || DEFAULT_PERIOD, from, to, time_zone };
-  const report = await loadReport(choice).catch(queryError), { teams } = await callApi("api/v1/teams");
+  const report = await loadReport({ ...choice, time_zone: time_zone || me.time_zone || "" }).catch(queryError);
   const refresh = button("Refresh", refreshView, { shape: "history", attributes: { id: "report-refresh" } });
   document.title = team ? `Reports · ${team}` : "Reports";
   if (report instanceof ApiError) {

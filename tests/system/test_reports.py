@@ -183,7 +183,7 @@ def check(run: Run, report: dict[str, Any], hours: float) -> None:
         run.check_durations(row, titles)
     assert sum(row["pages"] for row in report["series"]) == len(pages)
     assert {row["name"]: row for row in report["alerts"]} == {
-        title: {"name": title, "team": team, "incidents": 1} | counts([title], everyone) for title, team in run.teams.items()}
+        title: {"name": title, "team": team, "incidents": 1, "flaps": 0} | counts([title], everyone) for title, team in run.teams.items()}
     assert {row["user"]: row for row in report["people"]} == {
         user: {"user": user, "time_zone": zone, "acknowledged": len(run.times["time_to_acknowledge"]) * (user == USER),
                "on_call_hours": pytest.approx(hours * (user != USER), abs=0.006)} | counts(everything, [user])

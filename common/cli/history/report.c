@@ -48,6 +48,7 @@ static const struct column alerts[] = {
     {"MESSAGES", "messages"},
     {"NIGHT MESSAGES", "night_messages"},
     {"WAKE-UPS", "wakeups"},
+    {"FLAPS", "flaps"},
 };
 
 static const struct section {

@@ -17,7 +17,7 @@ static const struct csv_table {
     {"series", "start " TOTALS},
     {"teams", "team " TOTALS},
     {"people", "user time_zone pages night_pages wakeups acknowledged on_call_hours" MESSAGES},
-    {"alerts", "name team incidents pages night_pages wakeups" MESSAGES},
+    {"alerts", "name team incidents pages night_pages wakeups" MESSAGES " flaps"},
 };
 
 static const struct csv_table *find_table(struct str name)

@@ -149,6 +149,14 @@ static void count_incident(struct calculation *c, const struct incident_summary 
         row_named(&f->people, s->acknowledged_by, STR_EMPTY)->acknowledged++;
 }
 
+static void count_flaps(struct calculation *c, const struct incident_summary *s)
+{
+    for (size_t n = 0; n < s->reopened_n; n++) {
+        if (in_period(c, s->reopened_wall_ms[n]))
+            row_named(&c->figures.alerts, s->title, s->team)->flaps++;
+    }
+}
+
 /* Applies the nearest-rank method. The samples must arrive in ascending order. */
 static void rank(struct percentiles *p, int64_t seconds)
 {
@@ -315,8 +323,8 @@ static int busiest_first(const void *pa, const void *pb)
     const struct report_row *a = pa, *b = pb;
     int c = str_cmp(a->name, b->name);
 
-    if (a->incidents != b->incidents)
-        return a->incidents > b->incidents ? -1 : 1;
+    if (a->incidents + a->flaps != b->incidents + b->flaps)
+        return a->incidents + a->flaps > b->incidents + b->flaps ? -1 : 1;
     if (a->pages != b->pages)
         return a->pages > b->pages ? -1 : 1;
     return c != 0 ? c : str_cmp(a->team, b->team);
@@ -342,6 +350,8 @@ struct report_figures report_figures_compute(struct report_request *r,
 
         if (covered && in_period(&c, s->opened_wall_ms))
             count_incident(&c, s);
+        if (covered)
+            count_flaps(&c, s);
         for (size_t k = 0; k < s->pages_n; k++)
             *VEC_PUSH(&c.pages) =
                 (struct incident_page){.page = &s->pages[k], .incident = s, .covered = covered};

@@ -54,6 +54,15 @@ static void copy_pages(struct arena *a, const struct incident_summary *from,
     to->pages_n = from->pages_n;
 }
 
+static void copy_flaps(struct arena *a, const struct incident_summary *from,
+                       struct incident_summary *to)
+{
+    to->reopened_wall_ms = ARENA_ARRAY(a, int64_t, from->reopened_n);
+    to->reopened_n = from->reopened_n;
+    for (size_t n = 0; n < from->reopened_n; n++)
+        to->reopened_wall_ms[n] = from->reopened_wall_ms[n];
+}
+
 static void add_incident(struct report_records *r, const struct incident_summary *s)
 {
     struct incident_summary *copy = VEC_PUSH(&r->incidents);
@@ -64,6 +73,7 @@ static void add_incident(struct report_records *r, const struct incident_summary
     copy->title = arena_str(r->arena, s->title);
     copy->acknowledged_by = arena_str(r->arena, s->acknowledged_by);
     copy_pages(r->arena, s, copy);
+    copy_flaps(r->arena, s, copy);
 }
 
 static void add_summary(struct report_records *r, struct str line)
@@ -86,6 +96,8 @@ static void add_summary(struct report_records *r, struct str line)
         /* A node that has evicted replicated state knows fewer pages than it did before. */
         if (s.pages_n > newer->pages_n)
             copy_pages(r->arena, &s, newer);
+        if (s.reopened_n > newer->reopened_n)
+            copy_flaps(r->arena, &s, newer);
         return;
     }
     r->too_many |= r->incidents.n == REPORT_INCIDENTS_MAX;

@@ -91,7 +91,8 @@ static void put_alerts(struct json_writer *w, const struct report_rows *alerts)
         const struct report_row *row = &alerts->v[n];
 
         json_open_object(w);
-        JSON_PUT(w, KV("name", row->name), KV("team", row->team), KV("incidents", row->incidents));
+        JSON_PUT(w, KV("name", row->name), KV("team", row->team), KV("incidents", row->incidents),
+                 KV("flaps", row->flaps));
         put_paging(w, row);
         json_close_object(w);
     }

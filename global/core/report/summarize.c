@@ -237,6 +237,39 @@ static int64_t resolved_at(const struct incident *i, const struct gathered_entri
                                                  : first_ms;
 }
 
+/* ---- flaps ---- */
+
+static int by_node(const void *pa, const void *pb)
+{
+    const struct gathered_entry *a = pa, *b = pb;
+    int c = str_cmp(a->node, b->node);
+
+    return c != 0 ? c : by_identity(a, b);
+}
+
+/* Every node records each reopening that it sees, so only the node that saw the most counts. */
+static void add_flaps(struct gathered_entries *all, struct arena *a, struct incident_summary *s)
+{
+    int64_t *times = ARENA_ARRAY(a, int64_t, all->n);
+    const struct gathered_entry *last = NULL;
+    size_t n = 0, node_start = 0;
+
+    if (all->n > 0)
+        qsort(all->v, all->n, sizeof(*all->v), by_node);
+    VEC_EACH (all, const struct gathered_entry, e) {
+        if (!is_a(e, "reopened") || (last != NULL && by_node(last, e) == 0))
+            continue;
+        if (last != NULL && !str_eq(last->node, e->node))
+            node_start = n;
+        times[n++] = e->event.at_wall_ms;
+        if (n - node_start > s->reopened_n) {
+            s->reopened_wall_ms = times + node_start;
+            s->reopened_n = n - node_start;
+        }
+        last = e;
+    }
+}
+
 bool incident_summarize(const struct global *g, const struct incident *i, struct arena *a,
                         struct incident_summary *ret)
 {
@@ -255,6 +288,7 @@ bool incident_summarize(const struct global *g, const struct incident *i, struct
     set_acknowledged(i, &all, ret);
     add_pages(&all, a, ret);
     set_urgency(i, ret);
+    add_flaps(&all, a, ret);
     VEC_CLEAR(&all);
     return true;
 }

@@ -26,6 +26,12 @@ void incident_summary_write(struct buf *b, const struct incident_summary *s)
 
     json_open_object(&w);
     JSON_PUT_FIELDS(&w, fields, s);
+    if (s->reopened_n > 0) {
+        json_key_array(&w, "reopened_ms");
+        for (size_t n = 0; n < s->reopened_n; n++)
+            json_add_i64(&w, s->reopened_wall_ms[n]);
+        json_close_array(&w);
+    }
     json_key_array(&w, "pages");
     for (size_t n = 0; n < s->pages_n; n++) {
         json_open_array(&w);
@@ -61,16 +67,21 @@ static bool read_page(const struct json_view *o, struct summary_page *ret)
 
 bool incident_summary_read(struct str json, struct arena *a, struct incident_summary *ret)
 {
-    const struct json_view *o = NULL, *pages = NULL;
+    const struct json_view *o = NULL, *pages = NULL, *reopened = NULL;
 
     *ret = (struct incident_summary){.pages_n = 0};
     if (json_view_parse_object(json, a, &o, NULL) < 0 ||
         JSON_GET_FIELDS(o, fields, ret, NULL) < 0 ||
-        JSON_GET(o, NULL, INTO_ARRAY("pages", &pages)) < 0)
+        JSON_GET(o, NULL, INTO_ARRAY("pages", &pages), INTO_ARRAY("reopened_ms", &reopened)) < 0)
         return false;
     ret->pages = ARENA_ARRAY(a, struct summary_page, json_view_count(pages));
     JSON_VIEW_EACH (pages, it) {
         if (!read_page(it, &ret->pages[ret->pages_n++]))
+            return false;
+    }
+    ret->reopened_wall_ms = ARENA_ARRAY(a, int64_t, json_view_count(reopened));
+    JSON_VIEW_EACH (reopened, it) {
+        if (!json_view_i64(it, &ret->reopened_wall_ms[ret->reopened_n++]))
             return false;
     }
     return ret->id.n > 0 && is_time(ret->opened_wall_ms) && is_time(ret->acknowledged_wall_ms) &&

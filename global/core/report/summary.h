@@ -28,6 +28,8 @@ struct incident_summary {
     bool truncated;             /* The timeline has lost entries, so pages may be missing. */
     struct summary_page *pages; /* Sorted by time. */
     size_t pages_n;
+    int64_t *reopened_wall_ms; /* The time of each flap. */
+    size_t reopened_n;
 };
 
 /* Appends the summary as a JSON object. Equal summaries give equal text. */

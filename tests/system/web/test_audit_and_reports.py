@@ -210,7 +210,8 @@ def assert_tables(screen, report):
         "people": [[p["user"], p["time_zone"], *counts(p, "paged_incidents", "night_incidents", "messages", "night_messages", "wakeups"),
                     *counts(p, "acknowledged"), f"{p['on_call_hours']:.2f}"] for p in report["people"]],
         "teams": [[t["team"], *counts(t, "incidents", "messages", "wakeups"), *timings(t)] for t in report["teams"]],
-        "alerts": [[a["name"], a["team"], *counts(a, "incidents", "messages", "night_messages")] for a in report["alerts"]]}
+        "alerts": [[a["name"], a["team"], str(a["incidents"] + a["flaps"]), *counts(a, "incidents", "flaps", "messages", "night_messages")]
+                   for a in report["alerts"]]}
     for table, rows in expected.items():
         assert rows and sorted(cells(screen, f"#report-{table} tbody tr")) == sorted(rows)
     assert [row[1:] for row in cells(screen, "#report-series tbody tr")] == [
