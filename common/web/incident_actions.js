@@ -4,7 +4,7 @@ import * as matchers from "./matchers.js";
 import { sharedLabels } from "./members.js";
 import { ApiError, callApi, element, linkKey } from "./page.js";
 import { edge } from "./tier.js";
-import { button, dialog } from "./ui.js";
+import { banner, button, dialog, sentence } from "./ui.js";
 
 /**
  * @typedef {import("./incident.js").Incident} Incident
@@ -203,6 +203,15 @@ function silenceAddress(i) {
 }
 
 /**
+ * Explains a locked Acknowledge button without a tap on it, because the escalation continues meanwhile.
+ * @param {Record<string, string>} [denied]
+ * @returns {HTMLElement[]}
+ */
+export function lockedHint(denied) {
+  return denied?.ack ? [banner("info", sentence(denied.ack))] : [];
+}
+
+/**
  * Renders the action buttons. A user who arrived through a page link gets fewer actions than a logged-in user, and so
  * does every user at an edge.
  * @param {Incident} i
@@ -240,5 +249,6 @@ export function actionForm(i, runAction) {
     event.preventDefault();
     /** @type {HTMLElement} */ (document.querySelector("#ack.first") || add).click();
   });
-  return element("div", { id: "incident-actions", class: "incident-actions" }, ...(buttons.length ? [buttonForm] : []), noteForm);
+  return element("div", { id: "incident-actions", class: "incident-actions" }, ...(buttons.length ? [buttonForm] : []), noteForm,
+    ...(owed ? lockedHint(i.denied) : []));
 }

@@ -1,4 +1,5 @@
 /* The incident list. The node searches, filters, counts and sorts, and this view shows one page of the result. */
+import { lockedHint } from "./incident_actions.js";
 import { bulkBar, bulkResult, isSelected, keepSelection, selectRows, selectionColumn } from "./incident_bulk.js";
 import { createIncidentDialog } from "./incident_create.js";
 import { filterForm, filtersOf, listAddress, loadChoices, stateTabs, unfilteredAddress } from "./incident_filters.js";
@@ -129,6 +130,7 @@ function render() {
   return [
     heading("Incidents", { about: [news, suppressed ? `, ${number(suppressed)} suppressed` : ""], news, actions: edge ? [] : [create] }),
     ...(listing.standby ? [element("p", { id: "standby-scope", class: "soft" }, "This site is on standby, so only its own open incidents are listed.")] : []),
+    ...lockedHint(listing.denied),
     stateTabs(asked, listing.counts), filterForm(asked),
     ...(asked.get("folded_under") ? [banner("info", "Only the incidents that are inhibited by ",
       element("a", { href: `#/incidents/${encodeURIComponent(asked.get("folded_under") || "")}` }, "this source incident"), " are listed.")] : []),

@@ -513,9 +513,9 @@ static const struct cli_command commands[] = {
         .text = "Removes all acknowledgements and immediately pages the new owner. For a\n"
                 "team, the first step of its escalation policy is paged. A user is paged\n"
                 "according to their notification rules.\n\n"
-                "You must be a member of the current team, the new team, or a team above\n"
-                "either of them. You can also reassign an incident to yourself.\n\n" SELECTION_HELP
-                "\n\n"
+                "You must be a member of the current team or a team above it. If the\n"
+                "configuration has no \"access\" section, you can also reassign any incident\n"
+                "to yourself or to your own team.\n\n" SELECTION_HELP "\n\n"
                 "Example:\n"
                 "  tocsinctl incidents reassign 4f1c0a9b --to-team storage",
         .sets = {CLI_SET(reassign_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
