@@ -103,7 +103,7 @@ def test_the_view_has_the_product_colors_and_fits_in_the_first_packets(world):
     names = set(re.findall(r"--[\w-]+(?=:#)", page))
     assert "--critical" in names
     for name in names:
-        assert re.findall(name + r":(#\w+)", page) == re.findall(name + r": (#\w+)", sheet)
+        assert re.findall(name + r":(#\w+)", page) == re.findall(name + r": (#\w+)", sheet)[:2]  # Light and dark mode.
 
 
 def test_a_wrong_key_shows_nothing_and_changes_nothing(world):
