@@ -6,6 +6,7 @@ import { icon } from "./icons.js";
 import { parseFragment } from "./links.js";
 import * as matchers from "./matchers.js";
 import { historyFilter, shared } from "./members.js";
+import { displayName } from "./names.js";
 import { ApiError, count, timeDistance, element, link, when } from "./page.js";
 import { scrollPositions, isCurrent } from "./places.js";
 import { prefetch, poll } from "./polls.js";
@@ -121,7 +122,7 @@ function suppressionReasons(a) {
   const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */
   const by = [
-    ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${s.created_by} until `, when(s.ends_at),
+    ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${displayName(s.created_by)} until `, when(s.ends_at),
       s.comment && `: ${s.comment}`]),
     ...(a.inhibited_by || []).map(i => [element("a", { href: `#/alerts?fingerprint=${i.fingerprint}` }, `inhibited by ${i.alertname || "another alert"}`)]),
     ...(a.muted_by || []).map(name => [`muted by time interval ${name}`]),

@@ -5,6 +5,7 @@ import { incidentPanels, isPagedFirst, loadTeams, onCallLine } from "./home_team
 import { icon } from "./icons.js";
 import { incidentPanel } from "./incident_panel.js";
 import { loadOpenCounts } from "./open_counts.js";
+import { displayName } from "./names.js";
 import { callApi, element } from "./page.js";
 import { duration, scheduleLink, teamLink } from "./paging_text.js";
 import { openCalendar } from "./schedule_dialogs.js";
@@ -51,7 +52,7 @@ function notAUserCard(name) {
 
 /** @param {import("./schedule_groups.js").Group} group */
 function absenceLine(group) {
-  const substitutes = [...new Set(group.overrides.filter(o => !o.user_removed).map(o => o.user))].join(", ") || "no one";
+  const substitutes = [...new Set(group.overrides.filter(o => !o.user_removed).map(o => displayName(o.user)))].join(", ") || "no one";
   return element("li", { class: "item spread", "data-key": group.id },
     element("div", {}, element("strong", {}, `Away ${absenceText(group, myZone())}`),
       element("div", { class: "soft" }, group.overrides.length ? `Covered by ${substitutes}` : "No shifts handed over"),

@@ -2,6 +2,7 @@
 import { barChart, columnChart, durationChart } from "./chart.js";
 import { formatCount } from "./chart_scale.js";
 import { DATE, TIME, formatDate } from "./date_format.js";
+import { displayName } from "./names.js";
 
 /** @typedef {import("./reports.js").Report} Report */
 
@@ -66,6 +67,6 @@ export function timingChart(report, action) {
 export function peopleChart(report) {
   const top = report.people.filter(p => p.messages).sort((a, b) => b.messages - a.messages).slice(0, MAX_PEOPLE);
   return barChart({ id: "chart-people", label: "Messages and wake-ups per person", series: ["Messages", "Wake-ups"],
-    points: top.map(p => ({ title: p.user, tick: p.user, values: [p.messages, p.wakeups],
+    points: top.map(p => ({ title: displayName(p.user), tick: displayName(p.user), values: [p.messages, p.wakeups],
       notes: [["Night messages", formatCount(p.night_messages)], ["Incidents", formatCount(p.paged_incidents)]] })) });
 }

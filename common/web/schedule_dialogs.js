@@ -1,6 +1,7 @@
 /* The dialogs of a schedule: override or swap a shift, cancel an override, and copy the calendar URL. */
 import { now } from "./clock.js";
 import { currentUser } from "./login.js";
+import { displayName } from "./names.js";
 import { callApi, element } from "./page.js";
 import { cancelOverride, loadGroups, openGroup, previewWarnings, warningBanners } from "./schedule_groups.js";
 import { DAY_MS, isoText, spanText, timelineQuery, toInstant, toLocal } from "./schedule_period.js";
@@ -85,7 +86,7 @@ function swapFields(name, shift, zone) {
       .flatMap(s => s.users.filter(user => !shift.users.includes(user)).map(user => ({ user, from: Math.max(s.from, now()), until: s.until })))
       .slice(0, SWAP_CHOICES_MAX);
     other.replaceChildren(element("option", { value: "" }, choices.length ? "Select a shift" : "No one else has an upcoming shift"),
-      ...choices.map((c, n) => element("option", { value: String(n) }, `${c.user}: ${spanText(c, zone)}`)));
+      ...choices.map((c, n) => element("option", { value: String(n) }, `${displayName(c.user)}: ${spanText(c, zone)}`)));
   };
   const load = async () => {
     const from = Math.max(now(), shift.from - SWAP_DAYS / 3 * DAY_MS);
@@ -194,7 +195,7 @@ export async function openOverride(schedule, o, zone, opener) {
   if (o.group && o.until > now()) return openGroupById(schedule, o.group, zone, opener);
   const obstacle = o.until <= now() ? "This override has ended" : schedule.denied.override;
   const box = dialog("Override", [
-    facts([["User", inColorsOf(schedule, () => person(o.user)), ` ${coverageText(o)}`], ["Time", spanText(o, zone)], ["Created by", o.by], ["Comment", o.comment || "None"]]),
+    facts([["User", inColorsOf(schedule, () => person(o.user)), ` ${coverageText(o)}`], ["Time", spanText(o, zone)], ["Created by", displayName(o.by)], ["Comment", o.comment || "None"]]),
     ...(o.removed_users ? [banner("warning", `This override has no effect because the configuration does not define ${o.removed_users.join(" or ")}.`)] : []),
     ...(obstacle ? [banner("info", sentence(obstacle))] : []),
   ], obstacle ? undefined : { text: "Cancel override", run: () => cancelOverride(o.id) });

@@ -47,7 +47,8 @@ class World(Cluster):
                        {"name": "chat", "request_configs": [
                            {"url": "@RECEIVER@/chat-text", "send_acknowledged": True,
                             "json": {"text": '{{ template "twilio.default.text" . }}'}}]}],
-            users=[{"name": ENGINEER, "time_zone": ZONE, "contacts": {"phone": number}, "notify": [{"receiver": "sms"}]},
+            users=[{"name": ENGINEER, "full_name": "Ann Richardson", "time_zone": ZONE, "contacts": {"phone": number},
+                    "notify": [{"receiver": "sms"}]},
                    {"name": BACKUP, "notify": [{"receiver": "call"}]},
                    *({"name": name, "notify": [{"receiver": "hook"}]} for name in (LEAD, OUTSIDER))],
             teams=[{"name": "root", "escalation_policy": "root"},
@@ -132,7 +133,7 @@ def test_a_test_call_speaks_plain_words(world):
 def test_home_shows_a_lead_the_state_of_the_team(show):
     screen = show("home", LEAD)
     assert texts(screen, "#on-call h2") == ["You are an escalation contact"]
-    assert f"On call for {TEAM}: {ENGINEER}" in texts(screen, "#on-call")[0]
+    assert f"On call for {TEAM}: Ann Richardson" in texts(screen, "#on-call")[0]
     assert "DiskFull" in screen.until(f"Open in team {TEAM}") and "No open incidents" not in screen.text()
     assert web_checks.accessibility(screen) == []
     screen.click("#calendar")
@@ -150,6 +151,7 @@ def test_a_follow_up_omits_the_id_of_the_reply(world):
     wait_for("the snooze", 120, lambda: "Snoozed until" in phones.reply(world.text(), "snooze 2h"), every=1)
     sent = wait_for("the follow-up", 120, lambda: re.findall(r"via text message[^)]*", str(list(world.receiver.rows))))
     assert set(sent) == {"via text message"}
+    assert "Acknowledged by Ann Richardson: DiskFull" in str(list(world.receiver.rows))
 
 
 def test_the_text_its_link_and_reports_use_the_users_zone_and_one_format(world, show):

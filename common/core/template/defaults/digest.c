@@ -28,7 +28,7 @@
     "{{ $why := reReplaceAll \":.*\" \"\" .Reason }}" \
     "{{ if and .Expired (eq $why \"resolved\") (not .By) }}: its sender stopped reporting" \
     "{{ else if eq $why \"acknowledged\" \"resolved\" \"reassigned\" }}: {{ $why }}" \
-        "{{ with .By }} by " WHOLE(".") "{{ end }}" \
+        "{{ with .ByName }} by " WHOLE(".") "{{ end }}" \
     "{{ else if eq $why \"fires_again\" \"firing_again\" }}: firing again" \
     "{{ else if eq $why \"responder\" }}: help requested" \
     "{{ else if eq $why \"given\" }}: assigned to you" \

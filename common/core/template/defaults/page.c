@@ -25,7 +25,7 @@
         "{{ $sentence = \"This incident was reopened and must be acknowledged again.\" }}" \
     "{{ else if eq $why \"firing_again\" }}{{ $again = \"firing again\" }}" \
         "{{ $sentence = \"This incident was resolved but is firing again.\" }}" \
-        "{{ with .Incident.By }}" \
+        "{{ with .Incident.ByName }}" \
             "{{ $sentence = printf \"%s It is still acknowledged by %s.\" $sentence . }}{{ end }}" \
     "{{ else if eq $why \"ack_ended\" }}{{ $again = \"unacknowledged\" }}" \
         "{{ $sentence = \"The acknowledgement timed out or was removed.\" }}" \
@@ -76,7 +76,7 @@
     "problem may persist."
 #define SUPPRESSED "{{ . }} other alert{{ if gt . 1 }}s are{{ else }} is{{ end }} firing but suppressed."
 
-#define BY "{{ with .Incident.By }} by " WHOLE(".") "{{ end }}: "
+#define BY "{{ with .Incident.ByName }} by " WHOLE(".") "{{ end }}: "
 
 #define TITLE \
     PAGE_REASON \
@@ -161,7 +161,7 @@ static const char summaries[] =
     "{{ else }}"
     PAGE_REASON "@u{{ $begun := false }}"
     "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
-    "{{ with .Incident.Comment }}@l{{ with $.Incident.By }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
+    "{{ with .Incident.Comment }}@l{{ with $.Incident.ByName }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
     "{{ if and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
         "@l{{ .CommonAnnotations.summary@e }}@l{{ .AlertsBeyond 0 }} alerts: "
         "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}"
