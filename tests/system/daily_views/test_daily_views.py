@@ -137,7 +137,7 @@ def test_home_shows_a_lead_the_state_of_the_team(show):
     assert "DiskFull" in screen.until(f"Open in team {TEAM}") and "No open incidents" not in screen.text()
     assert web_checks.accessibility(screen) == []
     screen.click("#calendar")
-    screen.until("Subscribe to your shifts")
+    screen.until("Subscribe to shifts")
     assert f"calendar.ics?user={LEAD}&key=" in screen.run("return document.getElementById('calendar-url').value")
 
 
