@@ -109,3 +109,18 @@ const char *phone_number_error(struct str written, struct arena *a)
         return "has a 0 after the country code that must be removed";
     return digits.n > DIGITS_MAX ? "has more than 15 digits" : NULL;
 }
+
+struct str phone_number_digits(struct str written, struct arena *a)
+{
+    struct str number = phone_number(written, a);
+
+    (void)str_consume(&number, '+');
+    return number;
+}
+
+bool phone_numbers_match(struct str x, struct str y, struct arena *a)
+{
+    struct str digits = phone_number_digits(x, a);
+
+    return digits.n > 0 && str_eq(digits, phone_number_digits(y, a));
+}

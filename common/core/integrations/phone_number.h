@@ -11,3 +11,7 @@ struct str phone_number(struct str written, struct arena *a);
 /* Returns NULL if the number can be dialed. Otherwise returns the reason as a phrase without a
  * subject, such as "has more than 15 digits". */
 const char *phone_number_error(struct str written, struct arena *a);
+/* Returns the normalized number without its "+", which some gateways omit. */
+struct str phone_number_digits(struct str written, struct arena *a);
+/* Returns whether both strings name the same phone. An empty string matches nothing. */
+bool phone_numbers_match(struct str x, struct str y, struct arena *a);
