@@ -429,6 +429,31 @@ paths:
       security: []
       parameters: [{$ref: "#/components/parameters/file"}]
       responses: {<<: *rejections, 200: {$ref: "#/components/responses/StaticFile"}, 304: *not_modified, 404: *error}
+  /api/v1/sms:
+    get: &sms_callback
+      operationId: receiveSmsCallback
+      tags: [Webhooks]
+      summary: Receive a reply or a delivery report from an SMS gateway
+      description: >-
+        The receiver's `sms.fields` can rename the fields. The status is 403 if the secret is wrong, 404 if no receiver has an `sms` block,
+        and 413 above 16 KiB. An edge accepts callbacks for the receivers in its standby steps.
+      x-permission: public
+      security: []
+      parameters:
+        - {name: secret, in: query, description: The callback secret. It can also be a bearer token., schema: *text}
+        - {name: from, in: query, description: The phone number that sent the reply., schema: *text}
+        - {name: text, in: query, description: The text of the reply., schema: *text}
+        - {name: id, in: query, description: The `.SMS.ID` of the text that a report is about., schema: *text}
+        - {name: status, in: query, description: The delivery status., schema: *text}
+      responses: {<<: *rejections, 200: {description: The callback was applied or ignored.}, 400: *error, 404: *error, 413: *error}
+    post:
+      <<: *sms_callback
+      operationId: receiveSmsCallbackBody
+      summary: Receive an SMS gateway's callback as a form or as JSON
+      requestBody:
+        content:
+          application/json: {schema: {type: object, additionalProperties: true}}
+          application/x-www-form-urlencoded: {schema: {type: object, additionalProperties: *text}}
   /robots.txt:
     get:
       operationId: getRobots

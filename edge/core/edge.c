@@ -54,6 +54,7 @@
 #include "edge/core/standby/journal_upload.h"
 #include "edge/core/standby/spool_rejected_alerts.h"
 #include "edge/core/standby/standby.h"
+#include "edge/core/standby_api/text_replies.h"
 #include "edge/core/uplink/uplink.h"
 
 #include <stdlib.h>
@@ -351,7 +352,7 @@ static void handle_delivered(struct edge *e, const struct engine_delivery *d, st
                              struct out *out)
 {
     if (edge_snitch_delivered(e, d, now, out) || edge_retest_delivered(e, d, now, out) ||
-        notifier_delivered(e->notifier, d, now, out))
+        text_replies_delivered(e, d, now, out) || notifier_delivered(e->notifier, d, now, out))
         return;
     if (edge_is_federated(e) && !forward_delivered(e, d, now, out))
         (void)standby_delivered(e->standby, d, now, out);
@@ -482,6 +483,7 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     wake = min_i64(wake, edge_clocks_run(e, now, out));
     wake = min_i64(wake, edge_receivers_run(e, now, out));
     wake = min_i64(wake, edge_retest_run(e, now, out));
+    wake = min_i64(wake, text_replies_run(e, now, out));
     wake = min_i64(wake, edge_monitors_run(e, now, out));
     wake = min_i64(wake, sender_alerts_run(e, now, out));
     return min_i64(wake, edge_snitch_run(e, now, out));
@@ -643,6 +645,7 @@ static void edge_free(struct engine *engine)
     struct edge *e = edge_of(engine);
 
     edge_retest_free(e->modules.retest);
+    text_replies_free(e->modules.text_replies);
     standby_free(e, e->standby);
     uplink_free(e->uplink);
     notifier_free(e->notifier);
@@ -759,6 +762,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->nflog = nflog_new(EDGE_ROW_NFLOG, e->options.retention_ms, 0);
     e->standby = standby_new(e);
     e->modules.retest = edge_retest_new(e);
+    e->modules.text_replies = text_replies_new(e);
     /* The uplink exists even without a federation file, so that its rows are preserved while
      * federation is turned off. */
     e->uplink = uplink_new(standby_uplink_hooks(e->standby), e->options.external_url);

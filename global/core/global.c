@@ -88,6 +88,7 @@
 #include "global/core/status/self_check.h"
 #include "global/core/status/test_page.h"
 #include "global/core/webhooks/button_press.h"
+#include "global/core/webhooks/gateway_replies.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/pagerduty_lookups.h"
 #include "global/core/webhooks/pushover_receipts.h"
@@ -632,6 +633,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->pagerduty_lookups = pagerduty_lookups_new();
     m->pagerduty_acks = pagerduty_acks_new();
     m->twilio_acks = twilio_acks_new();
+    m->sms_inbox = gateway_replies_new(g);
     m->button_presses = button_presses_new();
     m->pushover_receipts = pushover_receipts_new();
     m->oidc_exchanges = oidc_exchanges_new();
@@ -659,6 +661,7 @@ static void free_modules(struct global *g)
     oidc_exchanges_free(g);
     pushover_receipts_free(g);
     button_presses_free(g);
+    gateway_replies_free(g);
     twilio_acks_free(g);
     pagerduty_acks_free(g);
     pagerduty_lookups_free(g);

@@ -2,7 +2,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/integrations/phone_number.h"
-#include "global/core/webhooks/sms_reply.h"
+#include "common/core/sms/reply.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

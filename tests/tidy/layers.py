@@ -25,8 +25,9 @@ COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
                     "template/defaults template integrations integrations/services receivers roster route config alerts group notify "
-                    "monitoring api api/overview access web")),
-    "edge/core": (SHARED, "config node spool uplink alerts cluster roster standby relay standby_api health senders sender_alerts api ."),
+                    "monitoring api api/overview sms access web")),
+    "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby relay standby_api health senders "
+                           "sender_alerts api .")),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall edits silences incident firings "
                              "paging inhibition rosters "
                              "handover lifecycle standby health status federation webhooks preview report listing directory access profiles "

@@ -98,6 +98,15 @@ struct notice_page {
     const struct notice_digest *digest; /* NULL if the notice is about one incident. */
 };
 
+/* What a text through an SMS gateway needs for replies. If no member is set, the reply code of a
+ * page names its incident and the current time, and other notices have no code. */
+struct notice_reply {
+    struct str subject; /* With sent_wall_ms, this identifies the message that the code names. */
+    int64_t sent_wall_ms;
+    struct str test_code; /* The confirmation code of a test page. */
+    struct str response;  /* The whole text, if the notice responds to a reply. */
+};
+
 /* The content and recipient of one notification. All strings are borrowed for the duration of the
  * call. */
 struct notice {
@@ -123,6 +132,7 @@ struct notice {
     /* NULL for an ordinary alert group notification from an edge. */
     const struct notice_page *page;
     const struct user *user; /* Recipient, or NULL if the notice is not for a specific user. */
+    struct notice_reply reply;
 };
 
 /* Returns the event's name, such as "acknowledged", as used in .Status, webhook payloads and

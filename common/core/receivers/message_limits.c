@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/receivers/receivers_load.h"
 #include "common/core/schema/schema_string_visitor.h"
@@ -122,6 +123,8 @@ static enum digest_mode default_digest(const struct receiver_integration *to)
     const struct integration *kind = to->integration;
 
     if (kind->is_phone || (kind == &integration_sns && is_set(to, "phone_number")))
+        return DIGEST_ALWAYS;
+    if (sms_gateway_of(kind, to->config) != NULL)
         return DIGEST_ALWAYS;
     if (kind->has_free_form_body)
         return DIGEST_NEVER;

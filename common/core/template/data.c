@@ -161,6 +161,23 @@ struct tv data_from_notice(struct arena *a, const struct notice *n, struct label
     return (struct tv){.type = TVT_DATA, .fields = f};
 }
 
+struct tv data_with_sms(struct arena *a, struct tv data, struct labels sms)
+{
+    struct tv *f = ARENA_ARRAY(a, struct tv, DATA_PLACES);
+
+    memcpy(f, data.fields, DATA_PLACES * sizeof(*f));
+    f[DATA_FIELDS + 5] = data_kv(a, labels_copy(a, sms));
+    return (struct tv){.type = TVT_DATA, .fields = f};
+}
+
+static int data_sms(struct tv_call *c)
+{
+    struct tv v = c->self.fields[DATA_FIELDS + 5];
+
+    c->ret = v.type == TVT_KV ? v : (struct tv){.type = TVT_KV};
+    return 0;
+}
+
 static int data_incident(struct tv_call *c)
 {
     struct tv v = c->self.fields[DATA_FIELDS];
@@ -321,6 +338,7 @@ const struct tv_func methods_data[] = {
     {"PossibleDuplicate", {0}, 0, false, data_possible_duplicate},
     {"User", {0}, 0, false, data_user},
     {"Digest", {0}, 0, false, data_digest},
+    {"SMS", {0}, 0, false, data_sms},
     {"AlertsBeyond", {PARAM_INT}, 1, false, data_alerts_beyond},
     {"AsHTML", {0}, 0, false, data_as_html},
     {0}};

@@ -9,6 +9,9 @@
  * As in Alertmanager, regular expression metacharacters in .Receiver are escaped. */
 struct tv data_from_notice(struct arena *a, const struct notice *n, struct labels route_labels);
 
+/* Returns a copy of the data in which .SMS has these values. */
+struct tv data_with_sms(struct arena *a, struct tv data, struct labels sms);
+
 /* Returns .Status, which is "firing" or "resolved". For a follow-up to a page, it can also be
  * "acknowledged", "replaced" or "reassigned". */
 struct str data_status(const struct notice *n);
@@ -21,10 +24,10 @@ struct tv data_kv(struct arena *a, struct labels l);
 #define DATA_ROUTE_LABELS 7
 #define DATA_ALERT_FIELDS 7
 
-/* Five hidden slots follow the fields of template.Data: .Incident, .PossibleDuplicate, .User, the
- * number of omitted alerts, and .Digest. Only methods read them, so printing the whole data gives
- * the same output as in Alertmanager. A slot that does not apply to the notice is zeroed. */
-#define DATA_PLACES (DATA_FIELDS + 5)
+/* Six hidden slots follow the fields of template.Data: .Incident, .PossibleDuplicate, .User, the
+ * number of omitted alerts, .Digest and .SMS. Only methods read them, so printing the whole data
+ * gives the same output as in Alertmanager. A slot that does not apply to the notice is zeroed. */
+#define DATA_PLACES (DATA_FIELDS + 6)
 
 /* Formats a KV or Pairs value like its String method, for example "a=1, b=2". */
 void data_string(struct buf *b, struct tv v);

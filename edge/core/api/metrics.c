@@ -28,6 +28,7 @@
 #include "edge/core/roster/stored_roster.h"
 #include "edge/core/sender_alerts/status_api.h"
 #include "edge/core/standby/standby.h"
+#include "edge/core/standby_api/text_replies.h"
 #include "edge/core/uplink/metrics.h"
 
 #include <stdlib.h>
@@ -265,8 +266,10 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
         doubt_metrics(e, m);
     if (edge_is_federated(e))
         uplink_metrics(edge_uplink(e), m, now);
-    if (edge_is_federated(e) && edge_config(e)->federation->standby.steps_n > 0)
+    if (edge_is_federated(e) && edge_config(e)->federation->standby.steps_n > 0) {
         standby_metrics(edge_standby(e), m);
+        text_replies_metrics(e, m);
+    }
     stored_roster_metrics(e, m);
 }
 

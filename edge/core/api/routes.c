@@ -37,6 +37,7 @@
 #include "edge/core/standby_api/incidents_api.h"
 #include "edge/core/standby_api/links.h"
 #include "edge/core/standby_api/steps_api.h"
+#include "edge/core/standby_api/text_replies.h"
 #include "edge/core/uplink/status.h"
 
 #include <stdlib.h>
@@ -692,6 +693,8 @@ static const struct route_row {
     ROUTE("PATCH", "/v2/heartbeats/{name}/ping", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_opsgenie_ping),
     ROUTE("POST", "/webhooks/grafana", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_grafana),
     ROUTE("POST", "/webhooks/json", PUBLIC, "events.send", BY_SENDER, .protocol = &protocol_json),
+    ROUTE("GET", "/api/v1/sms", PUBLIC, "webhook.sms", BY_SENDER, text_replies_callback),
+    ROUTE("POST", "/api/v1/sms", PUBLIC, "webhook.sms", BY_SENDER, text_replies_callback),
     /* clang-format on */
 };
 

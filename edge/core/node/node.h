@@ -82,6 +82,7 @@ struct edge_modules {
     struct edge_monitors *monitors;
     struct edge_snitch *snitch;
     struct edge_retest *retest;
+    struct text_replies *text_replies;
     struct first_alert *first_alert;
     struct sender_alerts *sender_alerts;
     struct alert_sharing *alert_sharing;

@@ -66,7 +66,8 @@ int64_t standby_message_record(struct edge *e, struct standby_incident *i,
     else
         standby_name_firings(e, i, &m.firings);
     /* Retries and repeats share one record, so that they do not displace other messages. */
-    if (latest != NULL && firing_set_eq(&latest->firings, &m.firings)) {
+    if (latest != NULL && latest->sent_wall_ms >= ref.shares_from_wall_ms &&
+        firing_set_eq(&latest->firings, &m.firings)) {
         m.sent_wall_ms = latest->sent_wall_ms;
     } else {
         message_facts_record(&i->facts.messages, &m);

@@ -19,9 +19,10 @@ struct standby_incident;
 struct standby_sent_page;
 
 struct standby_message_ref {
-    struct str recipient; /* The user, or the receiver if it belongs to no user. */
-    struct str digest;    /* The ID of the digest, or "" for a page. */
-    int64_t sent_wall_ms; /* 0 stands for the latest message. */
+    struct str recipient;        /* The user, or the receiver if it belongs to no user. */
+    struct str digest;           /* The ID of the digest, or "" for a page. */
+    int64_t sent_wall_ms;        /* 0 stands for the latest message. */
+    int64_t shares_from_wall_ms; /* A new message never shares a record from before this time. */
 };
 
 /* Fills the empty set with the unsuppressed firing alerts. */

@@ -5,6 +5,7 @@
 #include "common/core/escalation/reopen.h"
 #include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/alerts/doubt.h"
@@ -29,6 +30,7 @@ struct standby_page {
     unsigned extra;              /* The number of an extra page to the first step, or 0. */
     bool was_held;               /* The page has had to wait for a digest or a rate limit. */
     struct now sent_at;          /* When the page was last sent. */
+    int64_t code_wall_ms;        /* The time in the reply code of the last try, or 0. */
     bool has_fired_again;        /* The page follows a resolved notification. */
     struct outbox_message outgoing;
     TAILQ_ENTRY(standby_page) link;
@@ -377,6 +379,7 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     struct notice *n = standby_notice(e, i->r.id, page, v, notice_alerts(e, i, a, v, &left_out), a);
 
     n->user = p->to.person;
+    n->reply = (struct notice_reply){.subject = str_from(i->r.id), .sent_wall_ms = sent_wall_ms};
     n->truncated_alerts = left_out;
     if (i->suppressed.n > 0)
         add_suppressed(e, i, n, a);
@@ -408,11 +411,35 @@ static struct digest_entry digest_entry_of(const struct edge *e, const struct st
     return ret;
 }
 
+static const struct sms_gateway *gateway_of(const struct standby_page *p)
+{
+    return sms_gateway_of(p->outgoing.attempt.to->integration, p->outgoing.attempt.to->config);
+}
+
+static void record_text(struct edge *e, const struct standby_page *p, int64_t sent_wall_ms,
+                        struct out *out)
+{
+    struct standby_text text = {.sent_wall_ms = sent_wall_ms, .tried_wall_ms = p->sent_at.wall_ms};
+
+    if (!sms_gateway_reports_delivery(gateway_of(p)) || p->step != p->incident->r.steps ||
+        p->extra > 0)
+        return;
+    text.destination = standby_text_destination(p->to.target, p->outgoing.attempt.to);
+    if (standby_texts_add(&p->incident->texts, &text))
+        standby_incident_changed(edge_standby(e), p->incident, out);
+}
+
 static struct standby_message_ref message_ref(const struct standby_page *p, struct str digest,
                                               int64_t sent_wall_ms)
 {
-    return (struct standby_message_ref){p->to.user.n > 0 ? p->to.user : p->to.target, digest,
-                                        sent_wall_ms};
+    struct standby_message_ref ret = {p->to.user.n > 0 ? p->to.user : p->to.target, digest,
+                                      sent_wall_ms};
+
+    /* Each text needs its own reply code, which only the retries of a page share. */
+    if (gateway_of(p) != NULL)
+        ret.shares_from_wall_ms =
+            digest.n == 0 && p->code_wall_ms != 0 ? p->code_wall_ms : sent_wall_ms;
+    return ret;
 }
 
 static const struct message_fact *last_message_to(const struct standby_incident *i,
@@ -468,8 +495,10 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
 
         (void)standby_message_record(e, p->incident, message_ref(p, page->incident, now.wall_ms),
                                      earlier != NULL ? &earlier->firings : NULL, out);
-        if (k < n)
+        if (k < n) {
             record_try(p, now);
+            record_text(e, p, now.wall_ms, out);
+        }
         if (digest_records_add(&p->incident->digests, &record))
             standby_incident_changed(edge_standby(e), p->incident, out);
     }
@@ -595,6 +624,8 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
         standby_message_record(e, p->incident, message_ref(p, STR_EMPTY, now.wall_ms), NULL, out);
 
     record_try(p, now);
+    record_text(e, p, sent_wall_ms, out);
+    p->code_wall_ms = sent_wall_ms;
     return notice_of(e, p, sent_wall_ms, now, m->call.arena);
 }
 

@@ -103,6 +103,7 @@ static void send_step(struct edge *e, struct standby_incident *i, const char *du
 {
     i->began_mono_ms = i->step_seen_mono_ms = now.mono_ms;
     i->r.paged = i->r.queued = i->is_paused = false;
+    i->texts.n = 0;
     str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
     standby_incident_changed(edge_standby(e), i, out);
     standby_page_all(e, i, duplicate_cause, now, out);
@@ -202,7 +203,8 @@ static int64_t reconcile_pages(struct edge *e, struct standby_incident *i, struc
 
     if (!edge_standby(e)->on || i->seen.pageable == 0)
         return TIME_NEVER;
-    step_ms = reconcile_step(e, i, now, out);
+    step_ms = standby_texts_review(e, &i->texts, &i->facts, standby_is_own_step(e, i), now, out);
+    step_ms = min_i64(step_ms, reconcile_step(e, i, now, out));
     return min_i64(step_ms, reconcile_unnamed(e, i, now, out));
 }
 

@@ -87,6 +87,7 @@ static void write_facts(struct json_writer *w, const struct standby_incident *i)
     message_facts_write(w, &i->facts.messages);
     standby_ack_write(w, i);
     standby_spacing_write(w, i);
+    standby_texts_write(w, &i->texts);
 }
 
 void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
@@ -184,6 +185,7 @@ static void adopt_step(struct standby_incident *i, const struct standby_record *
         digest_records_clear(&i->digests);
     }
     i->r = *r;
+    i->texts.n = 0;
     i->r.generation = r->generation > was.generation ? r->generation : was.generation;
     i->r.ack = was.ack;
     i->r.covered_wall_ms = was.covered_wall_ms;
@@ -304,6 +306,11 @@ struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bo
         changed |= digest_records_read_object(o, &i->digests);
     }
     changed |= is_trusted && merge_facts(s, i, o, &r.ack, knew_ack, out == NULL, now);
+    if (is_trusted && is_same_step(&r, mono_of(r.step_wall_ms, now), i) &&
+        standby_texts_merge(&i->texts, o)) {
+        standby_reconcile_soon(s, i, now);
+        changed = true;
+    }
     if (changed && out != NULL)
         standby_store_incident(i, out);
     return i;

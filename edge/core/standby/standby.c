@@ -160,6 +160,7 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     VEC_CLEAR(&i->refired);
     VEC_CLEAR(&i->deferred);
     VEC_CLEAR(&i->page_log);
+    VEC_CLEAR(&i->texts);
     digest_records_clear(&i->digests);
     free(i->title);
     free(i);

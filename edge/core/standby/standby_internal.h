@@ -11,6 +11,7 @@
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
 #include "edge/core/roster/recipients.h"
+#include "edge/core/sms/text_reports.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/earlier_snoozes.h"
@@ -161,6 +162,7 @@ struct standby_incident {
         size_t n, cap;
     } page_log; /* Log of the pages that this edge has sent, oldest first. */
     struct digest_records digests;
+    struct standby_texts texts;
     TAILQ_HEAD(, standby_page) pages;
     TAILQ_ENTRY(standby_incident) link;
     UT_hash_handle hh;

@@ -16,6 +16,7 @@
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/standby_internal.h"
+#include "edge/core/standby_api/incidents_api.h"
 
 static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
                        const struct standby_action *a, struct now now, struct out *out)
@@ -166,6 +167,16 @@ enum standby_answer_status standby_action_check(const struct edge *e,
     if (!standby_is_answerable(i, now) || (m != NULL && standby_message_has_ended(e, i, m)))
         return STANDBY_ANSWER_ENDED;
     return m == NULL && a->message.sent_wall_ms != 0 ? STANDBY_ANSWER_UNKNOWN : STANDBY_ANSWER_OK;
+}
+
+/* M3: an answer counts even if its unanswered firings are in a gap or have been suppressed. */
+bool standby_action_is_redundant(const struct edge *e, const struct standby_incident *i,
+                                 const struct standby_action *action)
+{
+    const struct message_fact *m = standby_message_find(i, action->message);
+
+    return strcmp(standby_incident_state(i), "acknowledged") == 0 &&
+           (m == NULL || standby_message_is_answered(e, i, m));
 }
 
 void standby_action_apply(struct edge *e, struct standby_incident *i,

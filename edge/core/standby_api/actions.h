@@ -39,6 +39,9 @@ bool standby_action_read(struct edge *e, const struct standby_verb *verb,
 enum standby_answer_status standby_action_check(const struct edge *e,
                                                 const struct standby_incident *i,
                                                 const struct standby_action *a, struct now now);
+/* Returns whether the firings of the action's message are already acknowledged. */
+bool standby_action_is_redundant(const struct edge *e, const struct standby_incident *i,
+                                 const struct standby_action *action);
 void standby_action_apply(struct edge *e, struct standby_incident *i,
                           const struct standby_action *a, struct now now, struct out *out);
 

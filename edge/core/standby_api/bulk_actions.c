@@ -169,16 +169,6 @@ static void show_digest(struct edge *e, const struct engine_request *r,
     out_reply_json(out, r->id, 200, json_finish(w));
 }
 
-/* M3: an answer counts even if its unanswered firings are in a gap or have been suppressed. */
-static bool is_acknowledged(const struct edge *e, const struct standby_incident *i,
-                            const struct standby_action *action)
-{
-    const struct message_fact *m = standby_message_find(i, action->message);
-
-    return strcmp(standby_incident_state(i), "acknowledged") == 0 &&
-           (m == NULL || standby_message_is_answered(e, i, m));
-}
-
 static void acknowledge_digest(struct edge *e, const struct engine_request *r,
                                const struct found_digest *d, struct now now, struct out *out)
 {
@@ -196,7 +186,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
 
         resolved += status == STANDBY_ANSWER_ENDED;
         unknown += status == STANDBY_ANSWER_UNKNOWN;
-        if (status == STANDBY_ANSWER_OK && !is_acknowledged(e, i, &action)) {
+        if (status == STANDBY_ANSWER_OK && !standby_action_is_redundant(e, i, &action)) {
             standby_action_apply(e, i, &action, now, out);
             acknowledged++;
         }

@@ -1,4 +1,5 @@
 #include "global/core/api/metrics.h"
+#include "common/core/sms/inbox.h"
 #include "global/core/access/oidc_exchange.h"
 
 #include "common/core/engine/deferred_replies.h"
@@ -63,6 +64,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
 {
     job_heartbeats_metrics(g, m);
     twilio_acks_metrics(g, m);
+    sms_inbox_metrics(node_modules(g)->sms_inbox, m);
     global_snitch_metrics(g, m);
     pagerduty_metrics(g, m);
     button_presses_metrics(g, m);

@@ -44,6 +44,7 @@
 #include "global/core/status/retest.h"
 #include "global/core/status/test_page.h"
 #include "global/core/webhooks/button_webhooks.h"
+#include "global/core/webhooks/gateway_replies.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/twilio_acks.h"
 
@@ -208,6 +209,8 @@ static const struct route_row {
     /* These handlers verify a signature or a key in the URL. */
     ROUTE("POST", "/api/v1/pagerduty", PUBLIC, "webhook.pagerduty", ANY_METHOD, pagerduty_webhook_post),
     ROUTE("POST", "/api/v1/twilio", PUBLIC, "webhook.twilio", ANY_METHOD, twilio_webhook_post),
+    ROUTE("GET", "/api/v1/sms", PUBLIC, "webhook.sms", ENDPOINT_SENDER_KEY | ENDPOINT_SECRET_BODY | ENDPOINT_UNAUDITED, gateway_callback),
+    ROUTE("POST", "/api/v1/sms", PUBLIC, "webhook.sms", ENDPOINT_SENDER_KEY | ENDPOINT_SECRET_BODY | ENDPOINT_UNAUDITED, gateway_callback),
     ROUTE("POST", "/api/v1/ntfy", PUBLIC, "webhook.ntfy", ANY_METHOD | ENDPOINT_ANY_ORIGIN, ntfy_button_post),
     ROUTE("POST", "/api/v1/slack", PUBLIC, "webhook.slack", ANY_METHOD, slack_button_post),
     ROUTE("POST", "/api/v1/telegram", PUBLIC, "webhook.telegram", ANY_METHOD, telegram_button_post),

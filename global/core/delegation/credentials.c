@@ -109,6 +109,10 @@ static void check_integration(struct load *d, const struct receiver_integration 
         config_error(&d->l.base, yaml_find(node, "answer_url")->line,
                      "twilio: only global.yml can set answer_url; to acknowledge by phone, use a "
                      "Twilio receiver from global.yml");
+    if (to->integration == &integration_request && yaml_find(node, "sms") != NULL)
+        config_error(&d->l.base, yaml_find(node, "sms")->line,
+                     "request: only global.yml can set sms; to acknowledge by text message, use a "
+                     "receiver from global.yml");
 }
 
 void credentials_check_receivers(struct load *d, const struct yaml_node *receivers)

@@ -138,6 +138,7 @@ struct node_modules {
     struct pagerduty_lookups *pagerduty_lookups;
     struct pagerduty_acks *pagerduty_acks;
     struct twilio_acks *twilio_acks;
+    struct sms_inbox *sms_inbox;
     struct button_presses *button_presses;
     struct pushover_receipts *pushover_receipts;
 

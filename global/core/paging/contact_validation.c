@@ -5,6 +5,7 @@
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/schema/schema_string_visitor.h"
 #include "global/core/config/people.h"
@@ -66,6 +67,10 @@ bool integration_sends_sms(const struct receiver_integration *entry)
 struct str integration_phone_number(const struct receiver_integration *entry,
                                     const struct person *person, struct arena *a)
 {
+    const struct sms_gateway *gw = sms_gateway_of(entry->integration, entry->config);
+
+    if (gw != NULL)
+        return sms_gateway_number(gw, person != NULL ? &person->user : NULL, a);
     return phone_number(address_of(((const struct twilio_config *)entry->config)->to, person), a);
 }
 
@@ -138,7 +143,8 @@ static struct str integration_problem(const struct global *g, const struct recei
     if (missing.contact.n > 0)
         return arena_fmt(a, "the contact field \"" STR_FMT "\" is not set",
                          STR_ARG(missing.contact));
-    if (entry->integration == &integration_twilio)
+    if (entry->integration == &integration_twilio ||
+        sms_gateway_of(entry->integration, entry->config) != NULL)
         return phone_problem(g, r, entry, person, a);
     if (entry->integration == &integration_email)
         return email_problem(entry->config, person, a);

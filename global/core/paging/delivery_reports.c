@@ -1,19 +1,26 @@
 #include "global/core/paging/delivery_reports.h"
 
+#include "common/base/hash.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/notify/digest.h"
 #include "global/core/firings/named_firings.h"
 #include "global/core/incident/digest_members.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/decision.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/targets.h"
 
 _Static_assert(sizeof(((struct undelivered *)0)->incident) == INCIDENT_ID_N + 1,
                "undelivered.incident must hold an incident ID");
 _Static_assert(sizeof(((struct undelivered *)0)->page) == DEDUP_KEY_N + 1,
                "undelivered.page must hold a deduplication key");
 
-void delivered_record(struct global *g, struct incident *i, struct str key, struct str target,
-                      struct str reason)
+static void delivered_record(struct global *g, struct incident *i, struct str key,
+                             struct str target, struct str reason)
 {
     char *name = xstrndup(target.p, target.n);
 
@@ -21,6 +28,32 @@ void delivered_record(struct global *g, struct incident *i, struct str key, stru
                         REPORTED_DELIVERED, node_now(g));
     free(name);
     incident_changed(g, i);
+}
+
+static void record_digest_delivery(struct global *g, uint64_t id, struct out *out)
+{
+    struct digest_members members = digest_members_find(g, id, out_arena(out));
+
+    for (size_t n = 0; n < members.n; n++) {
+        struct incident *i = members.v[n];
+        const struct digest_record *r = digest_records_find(&i->digests, id);
+
+        if (i->resolved || r->key[0] == '\0')
+            continue;
+        delivered_record(g, i, str_from(r->key), str_from(r->target), str_from(r->reason));
+    }
+}
+
+void delivered_report(struct global *g, struct str subject, struct str key, struct str target,
+                      struct str reason, struct out *out)
+{
+    struct incident *i = incident_get(g, subject);
+    uint64_t digest;
+
+    if (digest_id_parse(subject, &digest))
+        record_digest_delivery(g, digest, out);
+    if (i != NULL && !i->resolved)
+        delivered_record(g, i, key, target, reason);
 }
 
 static void record_failure(struct global *g, struct incident *i, const struct undelivered *u,
@@ -53,4 +86,119 @@ void undelivered_record(struct global *g, const struct undelivered *u, struct ou
         if (r->key[0] != '\0')
             record_failure(g, members.v[n], u, r->key, r->reason, out);
     }
+}
+
+/* ---- missing reports ---- */
+
+struct awaited_report {
+    int64_t sent_wall_ms, due_wall_ms; /* Both are 0 if no report is awaited. */
+};
+
+static bool carries_page(const struct incident *i, const struct message_fact *m,
+                         const struct delivery *d)
+{
+    const struct digest_record *r = NULL;
+    struct str key = str_from(m->key);
+    uint64_t digest;
+
+    if (digest_id_parse(key, &digest))
+        r = digest_records_find(&i->digests, digest);
+    if (r != NULL)
+        key = str_from(r->key);
+    return xxh64(key.p, key.n, 0) == d->page;
+}
+
+static struct awaited_report awaited_report_of(const struct global *g, const struct incident *i,
+                                               const struct delivery *d)
+{
+    struct awaited_report ret = {0};
+    const struct receiver *r;
+    int64_t timeout_ms;
+
+    if (!d->accepted || d->confirmed || d->failed || d->outdated)
+        return ret;
+    r = target_receiver(node_config(g), str_from(d->target), NULL);
+    if (r == NULL || d->integration >= r->n)
+        return ret;
+    timeout_ms = sms_gateway_report_timeout_ms(
+        sms_gateway_of(r->v[d->integration].integration, r->v[d->integration].config));
+    if (timeout_ms == 0)
+        return ret;
+    VEC_EACH (&i->messages, const struct message_fact, m) {
+        if (carries_page(i, m, d))
+            ret = (struct awaited_report){m->sent_wall_ms, m->sent_wall_ms + timeout_ms};
+    }
+    return ret;
+}
+
+static bool is_other_method(const struct mark *m, const struct delivery *d)
+{
+    struct str user = target_user(d->target);
+
+    if (user.n == 0 || !str_eq(target_user(m->target), user))
+        return false;
+    return strcmp(m->target, d->target) != 0 && reasons_share_rules(&m->reason, &d->reason);
+}
+
+/* Prefers a method that can wake the user. Returns NULL if a method has already followed. */
+static const struct mark *next_method(const struct global *g, const struct incident *i,
+                                      const struct delivery *d, struct awaited_report report)
+{
+    const struct mark *next = NULL;
+    bool next_wakes = false;
+
+    VEC_EACH (&i->marks, const struct mark, m) {
+        bool wakes;
+
+        if (!is_other_method(m, d))
+            continue;
+        wakes = target_has_trait(node_config(g), str_from(m->target), TARGET_WAKES);
+        if (m->due_mono_ms <= node_now(g).mono_ms || !mark_is_pending(m)) {
+            if (m->due_wall_ms >= (wakes ? report.sent_wall_ms + 1 : report.due_wall_ms))
+                return NULL;
+        } else if (next == NULL ||
+                   (wakes != next_wakes ? wakes : m->due_mono_ms < next->due_mono_ms)) {
+            next = m;
+            next_wakes = wakes;
+        }
+    }
+    return next;
+}
+
+static void advance(struct global *g, struct incident *i, const struct mark *m, struct out *out)
+{
+    const struct new_fact fact = {.kind = FACT_PAGE_ADVANCED,
+                                  .page = {.target = str_from(m->target), .reason = m->reason}};
+
+    OUT_LOG(out, LOG_WARN, "sms",
+            "the SMS gateway sent no delivery report; using the next contact method",
+            KV("incident", incident_id(i)), KV("target", fact.page.target));
+    pages_before_fact(g, i, &fact, out);
+    (void)facts_add(&i->facts, &fact, node_now(g));
+    incident_changed(g, i);
+}
+
+int64_t missing_reports_review(struct global *g, struct incident *i, struct out *out)
+{
+    const struct now now = node_now(g);
+    int64_t wake_ms = TIME_NEVER;
+
+    VEC_EACH (&i->deliveries, const struct delivery, d) {
+        const struct awaited_report report = awaited_report_of(g, i, d);
+        const struct mark *m, *next;
+
+        if (report.due_wall_ms == 0 || !decision_owes_page(g, i, &d->reason))
+            continue;
+        m = mark_find(&i->marks, str_from(d->target), &d->reason);
+        if (m == NULL || !delivery_is_for_mark(&i->facts, d, m))
+            continue;
+        next = next_method(g, i, d, report);
+        if (next == NULL)
+            continue;
+        if (report.due_wall_ms > now.wall_ms)
+            wake_ms = min_i64(wake_ms, now.mono_ms + report.due_wall_ms - now.wall_ms);
+        else if (pager_role(g, i) == PAGER_SELF)
+            advance(g, i, next, out);
+    }
+    return wake_ms;
 }

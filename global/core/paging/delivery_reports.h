@@ -19,5 +19,10 @@ struct undelivered {
 
 /* Records a report of an undelivered page, which either this node or another node has received. */
 void undelivered_record(struct global *g, const struct undelivered *u, struct out *out);
-void delivered_record(struct global *g, struct incident *i, struct str key, struct str target,
-                      struct str reason);
+/* `subject` is the ID of an incident or a digest. The other strings identify an incident's page. */
+void delivered_report(struct global *g, struct str subject, struct str key, struct str target,
+                      struct str reason, struct out *out);
+/* Makes a user's next contact method due if an SMS gateway has not reported on a page in time. The
+ * page does not count as failed, because the gateway may still deliver it. Returns when the next
+ * report is due. */
+int64_t missing_reports_review(struct global *g, struct incident *i, struct out *out);

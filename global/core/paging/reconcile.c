@@ -12,6 +12,7 @@
 #include "global/core/incident/urgency.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/delivery_reports.h"
 #include "global/core/paging/duplicate_mark.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/overdue_responders.h"
@@ -439,6 +440,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
         announce_requests(g, i, out);
         watch_removed_receivers(g, i);
         review_at(g, i, overdue_responders_review(g, i, out));
+        review_at(g, i, missing_reports_review(g, i, out));
         update_terminal(g, i, out);
         if (i->terminal != NULL)
             named_review(g, i);

@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/integrations/services/twilio.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
@@ -253,6 +254,8 @@ static bool sends_delivery_reports(const struct receiver *r)
 {
     for (size_t n = 0; r != NULL && n < r->n; n++) {
         if (r->v[n].integration == &integration_twilio)
+            return true;
+        if (sms_gateway_reports_delivery(sms_gateway_of(r->v[n].integration, r->v[n].config)))
             return true;
     }
     return false;

@@ -2,6 +2,7 @@
 
 #include "common/base/mono_origin.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/mute/silence.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident_table.h"
@@ -80,6 +81,8 @@ static const char *method_of(const struct receiver_integration *to)
 {
     if (to->is_call)
         return "call";
+    if (sms_gateway_of(to->integration, to->config) != NULL)
+        return "sms";
     return strcmp(to->integration->name, "twilio") == 0 ? "sms" : to->integration->name;
 }
 

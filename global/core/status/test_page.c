@@ -256,7 +256,8 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
                          .alerts_n = 1,
                          .resolved = alert->resolved,
                          .external_url = str_from(node_context(g)->external_url),
-                         .reason = STR("test")};
+                         .reason = STR("test"),
+                         .reply.test_code = m->test != NULL ? m->result->code : STR_EMPTY};
     return n;
 }
 

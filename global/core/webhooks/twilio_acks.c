@@ -5,31 +5,29 @@
 #include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/core/api/http_params.h"
-#include "common/core/escalation/snooze.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/integrations/services/twiml.h"
+#include "common/core/notify/digest.h"
 #include "common/core/receivers/receivers_load.h"
+#include "common/core/sms/reply.h"
 #include "global/core/config/config.h"
-#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/digest_members.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/lifecycle/ack_propagation_check.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/answers.h"
-#include "global/core/paging/page_content.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
 #include "global/core/status/test_page.h"
+#include "global/core/webhooks/phone_answers.h"
 #include "global/core/webhooks/service_audit.h"
 #include "global/core/webhooks/sms_candidates.h"
-#include "global/core/webhooks/sms_reply.h"
 #include "global/core/webhooks/twilio_status.h"
 
 #define COMPONENT "phone"
@@ -67,7 +65,6 @@ struct twilio_request {
     struct http_params form;
     /* Twilio's ID of the call or message. It stays the same when Twilio retries the request. */
     struct str sid;
-    int64_t snooze_ms;   /* The duration that a text message asks to snooze for, or 0. */
     bool names_incident; /* The text has an ID, so it applies even if the page is outdated. */
 };
 
@@ -132,89 +129,49 @@ static PRINTF_LIKE(5, 6) void finish_request(struct global *g, const struct twil
     reply_text(g, a->request_id, a->call, buf_str(&text), out);
 }
 
-#define NOT_SAVED " Your acknowledgement could not be saved. Try again or use the web interface."
-#define IN_TRANSIT " This is still being synchronized, so you may receive one more page."
-
 static const char *title_of(const struct incident *i, struct out *out)
 {
     return incident_full_title(i, out_arena(out)).p;
 }
 
-static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
-                              const struct incident *i, enum write_outcome outcome, struct out *out)
-{
-    const struct ack *snooze =
-        i != NULL && outcome != WRITE_NOT_STORED ? ack_announced_snooze(i) : NULL;
-    const char *more = "", *snoozed = "";
-
-    if (outcome == WRITE_NOT_STORED)
-        more = NOT_SAVED;
-    else if (outcome == WRITE_IN_TRANSIT && i != NULL &&
-             ack_propagation_status(g, i) != PROPAGATION_COMPLETE)
-        more = " One of the sites has not confirmed this yet, so you may still be paged.";
-    else if (outcome == WRITE_IN_TRANSIT)
-        more = IN_TRANSIT;
-    if (snooze != NULL) {
-        const struct person *by = global_config_find_user(node_config(g), str_from(snooze->user));
-
-        snoozed = arena_fmt(out_arena(out), " Snoozed until " STR_FMT ".",
-                            STR_ARG(snooze_end_text(g, snooze, by, out_arena(out))))
-                      .p;
-    }
-    reply_text(g, request_id, call,
-               arena_fmt(out_arena(out), "%s: %s.%s%s",
-                         outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
-                         i != NULL ? title_of(i, out) : "the incident", snoozed, more),
-               out);
-}
-
 static void reply_call_outcome(struct global *g, uint64_t request_id, const struct incident *i,
                                enum write_outcome outcome, struct out *out)
 {
-    reply_ack_outcome(g, request_id, true, i, outcome, out);
+    reply_text(g, request_id, true, phone_describe_ack(g, i, outcome, out), out);
 }
 
 static void reply_message_outcome(struct global *g, uint64_t request_id, const struct incident *i,
                                   enum write_outcome outcome, struct out *out)
 {
-    reply_ack_outcome(g, request_id, false, i, outcome, out);
-}
-
-static struct str describe_acks(const struct ack_counts *c, enum write_outcome outcome,
-                                struct arena *a)
-{
-    uint64_t handled = c->already_acknowledged + c->resolved;
-    struct buf b = BUF_EMPTY;
-
-    if (outcome == WRITE_NOT_STORED)
-        return STR("Not acknowledged." NOT_SAVED);
-    if (c->acknowledged == 0 && c->missing == 0 && c->skipped == 0)
-        return STR("These incidents are already acknowledged or resolved. No action is needed.");
-    buf_add_fmt(&b, "Acknowledged %lu incident%s.", c->acknowledged,
-                c->acknowledged == 1 ? "" : "s");
-    if (handled > 0)
-        buf_add_fmt(&b, " %lu %s already acknowledged or resolved.", handled,
-                    handled == 1 ? "was" : "were");
-    if (c->skipped > 0)
-        buf_add_fmt(&b, " Skipped %lu: %s.", c->skipped, c->skipped_text);
-    if (c->missing > 0)
-        buf_add_fmt(&b, " %lu more could not be found. Try again or use the link.", c->missing);
-    else if (outcome == WRITE_IN_TRANSIT)
-        buf_add_str(&b, STR(IN_TRANSIT));
-    return buf_take(&b, a);
+    reply_text(g, request_id, false, phone_describe_ack(g, i, outcome, out), out);
 }
 
 static void reply_digest_call(struct global *g, uint64_t request_id, const struct ack_counts *c,
                               enum write_outcome outcome, struct out *out)
 {
-    reply_text(g, request_id, true, describe_acks(c, outcome, out_arena(out)), out);
+    reply_text(g, request_id, true, phone_describe_acks(c, outcome, out_arena(out)), out);
 }
 
 static void reply_digest_message(struct global *g, uint64_t request_id, const struct ack_counts *c,
                                  enum write_outcome outcome, struct out *out)
 {
-    reply_text(g, request_id, false, describe_acks(c, outcome, out_arena(out)), out);
+    reply_text(g, request_id, false, phone_describe_acks(c, outcome, out_arena(out)), out);
 }
+
+static void reply_call(struct global *g, uint64_t request_id, struct str text, struct out *out)
+{
+    reply_text(g, request_id, true, text, out);
+}
+
+static void reply_message(struct global *g, uint64_t request_id, struct str text, struct out *out)
+{
+    reply_text(g, request_id, false, text, out);
+}
+
+static const struct phone_channel calls = {"twilio", reply_call, reply_call_outcome,
+                                           reply_digest_call};
+static const struct phone_channel texts = {"twilio", reply_message, reply_message_outcome,
+                                           reply_digest_message};
 
 /* ---- Acknowledging incidents ---- */
 
@@ -278,61 +235,37 @@ static struct str comment_of(const struct twilio_request *a, struct out *out)
                      STR_ARG(a->sid));
 }
 
-/* Acknowledges the incident, or snoozes it if a->snooze_ms is set. */
+static struct phone_answer answer_of(const struct twilio_request *a, struct str user,
+                                     struct out *out)
+{
+    return (struct phone_answer){.channel = a->call ? &calls : &texts,
+                                 .request_id = a->request_id,
+                                 .message = {.user = user, .is_call = a->call},
+                                 .comment = comment_of(a, out),
+                                 .names_incident = a->names_incident};
+}
+
+static void count_answer(struct global *g, bool accepted)
+{
+    if (!node_context(g)->failing)
+        node_modules(g)->twilio_acks->counts[accepted ? PHONE_ACKED : PHONE_NOTHING_TO_ACK]++;
+}
+
 static void acknowledge(struct global *g, const struct twilio_request *a, struct incident *i,
                         struct str user, struct out *out)
 {
-    const char *who = "another user";
-    struct answer_scope scope =
-        answer_scope(g, i, (struct message_ref){.user = user, .is_call = a->call});
+    const struct phone_answer answer = answer_of(a, user, out);
 
-    VEC_EACH (&i->acks, const struct ack, k)
-        who = k->revoked ? who : k->user;
-    if (!incident_accepts_answers(g, i)) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
-                       "%s is already resolved. No action is needed.", title_of(i, out));
-    } else if (a->snooze_ms == 0 && !incident_awaits_ack(g, i, user)) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "%s was already acknowledged by %s.",
-                       title_of(i, out), who);
-    } else if (scope.outdated != NULL && !a->names_incident) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
-                       "Not acknowledged: %s %s after your page. Use the link or the web "
-                       "interface to acknowledge it anyway.",
-                       title_of(i, out), scope.outdated);
-    } else if (node_context(g)->failing) {
-        /* Start a transaction to test the database, so that a retry succeeds if it has
-         * recovered. */
-        (void)global_txn(g, out);
-        reply_ack_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
-    } else {
-        struct str comment = comment_of(a, out);
-
-        node_modules(g)->twilio_acks->counts[PHONE_ACKED]++;
-        service_audit(out, "twilio", a->snooze_ms > 0 ? "incident.snooze" : "incident.ack", user,
-                      incident_id(i));
-        incident_answer(g, i, user, comment, a->snooze_ms, scope, out);
-        ack_answer_later(g, a->request_id, i, user,
-                         a->call ? reply_call_outcome : reply_message_outcome);
-    }
+    count_answer(g, phone_answer_incident(g, &answer, i, out));
 }
 
 static void acknowledge_digest(struct global *g, const struct twilio_request *a, uint64_t id,
                                struct str user, struct out *out)
 {
-    struct digest_members members = digest_members_find(g, id, out_arena(out));
-    acks_answer_fn answer = a->call ? reply_digest_call : reply_digest_message;
+    const struct digest_members members = digest_members_find(g, id, out_arena(out));
+    const struct phone_answer answer = answer_of(a, user, out);
 
-    if (members.n == 0) {
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, out,
-                       "Nothing was acknowledged because these incidents could not be found.");
-    } else if (node_context(g)->failing) {
-        (void)global_txn(g, out);
-        answer(g, a->request_id, &(struct ack_counts){0}, WRITE_NOT_STORED, out);
-    } else {
-        node_modules(g)->twilio_acks->counts[PHONE_ACKED]++;
-        service_audit(out, "twilio", "digest.ack", user, digest_id_text(id, out_arena(out)));
-        digest_acknowledge(g, &members, user, comment_of(a, out), a->request_id, answer, out);
-    }
+    count_answer(g, phone_answer_digest(g, &answer, id, &members, out));
 }
 
 /* ---- Key presses during a call ---- */
@@ -395,41 +328,14 @@ static void offer_others(struct global *g, const struct twilio_request *a,
         STR_ARG(last), STR_ARG(buf_str(&choice->others.list)));
 }
 
-/* Returns the duration of the snooze that `user` asks for. A time of day means its next occurrence
- * in the user's time zone. */
-static int64_t snooze_duration_ms(const struct global *g, const struct sms_snooze *s,
-                                  struct str user)
-{
-    const struct person *p = global_config_find_user(node_config(g), user);
-    int64_t now_ms = node_now(g).wall_ms, local_now_ms, local_ms;
-    struct display_zone zone = display_zone_at(g, p, now_ms);
-
-    if (s->time_of_day_ms < 0)
-        return s->duration_ms;
-    local_now_ms = now_ms + zone.offset_s * MS_PER_S;
-    local_ms = local_now_ms - local_now_ms % MS_PER_DAY + s->time_of_day_ms;
-    if (local_ms <= local_now_ms)
-        local_ms += MS_PER_DAY;
-    if (zone.abbreviation.n == 0)
-        return local_ms - now_ms;
-    return zone_instant_of_local(display_zone_name(g, p), local_ms,
-                                 zones_of_templates(&node_context(g)->zones)) -
-           now_ms;
-}
-
 static void snooze_incident(struct global *g, const struct twilio_request *a,
                             const struct sms_snooze *s, struct incident *i, struct str user,
                             struct out *out)
 {
-    struct twilio_request request = *a;
-    struct err err;
+    struct phone_answer answer = answer_of(a, user, out);
 
-    request.snooze_ms = snooze_duration_ms(g, s, user);
-    if (snooze_check_duration(request.snooze_ms, &err) < 0 ||
-        incident_check_snooze_support(g, i, &err) < 0)
-        finish_request(g, a, PHONE_NOTHING_TO_ACK, out, "Nothing was snoozed: %s.", err.text);
-    else
-        acknowledge(g, &request, i, user, out);
+    answer.snooze = s;
+    count_answer(g, phone_answer_incident(g, &answer, i, out));
 }
 
 /* Handles a request for a snooze. Unlike an acknowledgement, it can also refer to an incident that

@@ -6,9 +6,6 @@
 #include "common/core/api/http_params.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/twilio.h"
-#include "common/core/notify/digest.h"
-#include "global/core/incident/digest_members.h"
-#include "global/core/incident/incident_table.h"
 #include "global/core/paging/delivery_reports.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
@@ -85,33 +82,12 @@ static void record_failure(struct global *g, size_t failure, const struct http_p
             KV("target", u.target), KV("why", u.why));
 }
 
-static void record_digest_delivery(struct global *g, uint64_t id, struct out *out)
-{
-    struct digest_members members = digest_members_find(g, id, out_arena(out));
-
-    for (size_t n = 0; n < members.n; n++) {
-        struct incident *i = members.v[n];
-        const struct digest_record *r = digest_records_find(&i->digests, id);
-
-        if (i->resolved || r->key[0] == '\0')
-            continue;
-        delivered_record(g, i, str_from(r->key), str_from(r->target), str_from(r->reason));
-    }
-}
-
 static void record_delivery(struct global *g, const struct http_params *query,
                             const struct http_params *form, struct out *out)
 {
-    struct incident *i = incident_get(g, http_param_get(query, "incident"));
-    uint64_t digest;
-
     opt_outs_on_delivery(g, recipient(form, out), out);
-    if (digest_id_parse(http_param_get(query, "incident"), &digest))
-        record_digest_delivery(g, digest, out);
-    if (i == NULL || i->resolved)
-        return;
-    delivered_record(g, i, http_param_get(query, TWILIO_REPORT_OF), http_param_get(query, "target"),
-                     http_param_get(query, "reason"));
+    delivered_report(g, http_param_get(query, "incident"), http_param_get(query, TWILIO_REPORT_OF),
+                     http_param_get(query, "target"), http_param_get(query, "reason"), out);
 }
 
 bool twilio_status_handle(struct global *g, const struct engine_request *r,

@@ -35,7 +35,7 @@ ACTIVITIES = {
     "link only": r"\w+ /act/api/.*",
     "cause a page": r"POST /api/v1/incidents|DELETE /api/v2/silence/.*",
     "send alerts": r"POST /api/v2/alerts",
-    "send events with a key": r"\w+ /(v2|generic|integration|webhooks)/.*",
+    "send events with a key": r"\w+ /(v2|generic|integration|webhooks)/.*|\w+ /api/v1/sms",
     "send heartbeats": r"POST /api/v1/heartbeats/.*",
     "resolve": rf"POST {INCIDENT}/resolve|POST .*/senders/resolve",
     "silence or reassign": rf"POST {INCIDENT}/reassign|POST .*/silences(/preview)?",
@@ -99,7 +99,7 @@ def edge_without_passwords():
 
 # A request that is allowed must succeed. These routes may also have another status, for a reason other than permissions.
 OTHER_STATUSES = {
-    r".*/(pagerduty|twilio|slack|telegram|device|device/token|auth/.*)": {404},  # These services are not configured.
+    r".*/(pagerduty|twilio|sms|slack|telegram|device|device/token|auth/.*)": {404},  # These services are not configured.
     r"(POST|DELETE) .*/session": {400, 404},  # Only a password creates a session, and only on a node that has sessions.
     r".*/receivers/retest": {400},  # The request names no integration.
     r"DELETE /api/v1/edits/.*": {404},  # A node without roles has no edits.

@@ -6,6 +6,7 @@
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/sms_gateway.h"
 
 #include <errno.h>
 
@@ -23,6 +24,7 @@ struct request_config {
     struct str secret, secret_file, secret_field;
     struct str accepted;
     int64_t timeout_ms;
+    const struct sms_gateway *sms;
 };
 
 #define KEYS_OF struct request_config
@@ -63,7 +65,17 @@ static const struct config_field fields[] = {
         "services that report errors with status 200."),
     ATTEMPT_TIMEOUT(),
     KEY(send_acknowledged, BOOL, "Whether to send a notification when a page is acknowledged."),
+    KEY(sms, SECTION_REF,
+        "Marks the service as an SMS gateway that forwards replies and delivery reports. The "
+        "request's templates can then use `.SMS.To`, `.SMS.Text`, `.SMS.Unicode` (set if the text "
+        "needs UCS-2), `.SMS.Code`, `.SMS.ID` (for delivery reports) and `.SMS.Secret`.",
+        .section = &sms_gateway_section),
 };
+
+const struct sms_gateway *sms_gateway_of(const struct integration *in, const void *config)
+{
+    return in == &integration_request ? ((const struct request_config *)config)->sms : NULL;
+}
 
 /* ---- validating the settings ---- */
 
@@ -199,7 +211,9 @@ static int request_build(struct integration_call *call, struct engine_send *ret,
     int r;
 
     message_init(&m, call);
-    r = build_target(&m, c, &rendered, err);
+    r = c->sms != NULL ? sms_gateway_prepare(c->sms, &m, err) : 0;
+    if (r == 0)
+        r = build_target(&m, c, &rendered, err);
     if (r == 0)
         r = build_body(&m, c, &rendered, err);
     if (r < 0)

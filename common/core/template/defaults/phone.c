@@ -27,5 +27,9 @@ const struct defaults_row defaults_phone[] = {
     {"twilio.default.key", "Press 1 to acknowledge" ALL "."},
     {"twilio.default.answer",
      "Reply " IF_DIGEST "{{ .Digest.Code }}{{ else }}1{{ end }} to acknowledge" ALL "."},
+    /* The summary comes last, because the text is shortened to one SMS. */
+    {"sms.default.text",
+     CALL("__subject") "{{ if .PossibleDuplicate }} (possible duplicate){{ end }}. "
+                       "{{ if .SMS.Code }}Reply with the code to acknowledge. {{ end }}" SUMMARY},
     {0},
 };

@@ -4,7 +4,7 @@
 #include "tests/unit/global/phone_world.h"
 
 #include "common/core/escalation/reopen.h"
-#include "global/core/webhooks/sms_reply.h"
+#include "common/core/sms/reply.h"
 
 #define CONFIG(rules) \
     PHONE_RECEIVERS \

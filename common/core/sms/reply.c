@@ -1,11 +1,12 @@
-#include "global/core/webhooks/sms_reply.h"
+#include "common/core/sms/reply.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/core/notify/digest.h"
 
-#define ID_DIGITS_MIN 6 /* The shortest ID prefix that incident_find accepts. */
+#define ID_DIGITS_MIN 6   /* The shortest ID prefix that incident_find accepts. */
+#define CODE_DIGITS_MIN 4 /* The code of a test page is the shortest. */
 
 static const char *const commands[] = {"1", "ack", "acked", "acknowledge", "acknowledged", NULL};
 static const char *const agreement[] = {"ok", "okay", "yes", NULL};
@@ -172,4 +173,41 @@ bool sms_reply_is_snooze(struct str text, struct arena *a, struct sms_snooze *re
             break;
     }
     return false;
+}
+
+/* ---- replies through a gateway ---- */
+
+static bool read_prefixed_code(struct str word, struct sms_coded_reply *ret)
+{
+    size_t letters = 0;
+    uint64_t number;
+
+    while (letters < word.n && ascii_is_letter(word.p[letters]))
+        letters++;
+    if (letters == 0 || word.n - letters < CODE_DIGITS_MIN)
+        return false;
+    if (!str_to_u64(str_sub(word, letters, word.n), &number))
+        return false;
+    ret->prefix = str_sub(word, 0, letters);
+    ret->digits = str_sub(word, letters, word.n);
+    return true;
+}
+
+struct sms_coded_reply sms_reply_parse_coded(struct str text, struct arena *a)
+{
+    struct str all = str_trim(text), line = str_sub(all, 0, str_find_char(all, '\n')), id;
+    struct sms_coded_reply ret = {.prefix = STR_EMPTY, .digits = STR_EMPTY};
+
+    for (struct str rest = line; rest.n > 0 && ret.digits.n == 0;) {
+        struct str before = str_sub(line, 0, line.n - rest.n);
+
+        /* A code counts as "ok", so "CODE thanks" acknowledges, and "CODE I can't" does not. */
+        if (read_prefixed_code(next_word(&rest), &ret))
+            line = arena_fmt(a, "ok " STR_FMT " " STR_FMT, STR_ARG(before), STR_ARG(rest));
+    }
+    if (sms_reply_is_snooze(line, a, &ret.snooze))
+        ret.verb = ret.snooze.valid && ret.snooze.id.n == 0 ? SMS_VERB_SNOOZE : SMS_VERB_UNCLEAR;
+    else if (sms_reply_is_ack(line, a, &id) && id.n == 0)
+        ret.verb = SMS_VERB_ACK;
+    return ret;
 }

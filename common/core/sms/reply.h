@@ -21,3 +21,13 @@ struct sms_snooze {
  * until 9:00" or "snooze 4f1c0a9b 1d". Call it before sms_reply_is_ack, which accepts "ack, snooze
  * 2h" as a plain acknowledgement. */
 bool sms_reply_is_snooze(struct str text, struct arena *a, struct sms_snooze *ret);
+
+/* A reply through a gateway, which names its message with a code such as "FRA48271936". */
+struct sms_coded_reply {
+    struct str prefix, digits; /* Both are "" if the reply has no code. */
+    enum { SMS_VERB_UNCLEAR, SMS_VERB_ACK, SMS_VERB_SNOOZE } verb;
+    struct sms_snooze snooze;
+};
+
+/* Finds the code anywhere in the first line, and parses the other words like any reply. */
+struct sms_coded_reply sms_reply_parse_coded(struct str text, struct arena *a);
