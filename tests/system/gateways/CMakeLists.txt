@@ -1,0 +1,3 @@
+tocsin_pytest(gateway_reports)
+tocsin_pytest(kannel)
+set_property(TEST system_kannel APPEND PROPERTY ENVIRONMENT "CLOCK_SHIFT=$<TARGET_FILE:clock_shift>")
