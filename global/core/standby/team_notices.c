@@ -120,6 +120,16 @@ static struct items find_items(const struct global *g, const struct site *site, 
 
 /* ---- sending ---- */
 
+/* It names an incident, because some chat services show only this line. */
+static struct str headline(const struct site *site, struct items items, struct arena *a)
+{
+    struct str title = incident_full_title(items.v[0].incident, a);
+
+    return arena_fmt(a, "Acknowledged on standby at %s: " STR_FMT " (by %s)%s", site->name,
+                     STR_ARG(title), items.v[0].ack->by,
+                     items.n > 1 ? arena_fmt(a, " and %zu more", items.n - 1).p : "");
+}
+
 static struct str summary(const struct site *site, struct items items, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
@@ -188,7 +198,7 @@ static void notify_team(struct global *g, const struct site *site, struct items 
         .about = first->team->name,
         .about_label = "team",
         .reason = USER_NOTICE_STANDBY,
-        .title = arena_fmt(a, "Acknowledged on standby at %s", site->name),
+        .title = headline(site, items, a),
         .summary = summary(site, items, a),
         .url = link_url(g, "incidents", incident_id(first), NULL, false, a)};
 
