@@ -295,6 +295,7 @@ def test_a_setup_is_healthy_once_prometheus_is_connected(tmp_path):
                                        "--rules.alert.resend-delay=1s", "--storage.tsdb.path=data",
                                        f"--web.listen-address=127.0.0.1:{base + 4}"], cwd=setup)
         wait_for("a healthy status", 90, lambda: status().startswith("OK: "))
+        assert re.search(r"sre +alice +standby-oncall +immediately", run(setup / "tocsinctl", "standby", "show"))
         assert "discard" in run(setup / "tocsinctl", "alert", "query", "Watchdog", "-o", "json")
         run(setup / "tocsinctl", "maintenance", "add", "site=dc1", "--duration=2h", "--comment=upgrade")
         wait_for("the silence at the edge", 60, lambda: "upgrade" in run(setup / "tocsinctl", "silence", "query"))
@@ -333,7 +334,9 @@ def test_an_invalid_answer_repeats_the_question(tmp_path):
     config = load(tmp_path / "s/two/global.yml")
     assert [node["name"] for node in config["globals"]] == ["one", "two"]
     assert config["receivers"][0]["email_configs"][0]["auth_password"] == password
-    assert load(tmp_path / "s/fra1-a/federation.yml")["receivers"][0]["email_configs"][0]["to"] == "alice@example.org"
+    assert config["rosters"] == [{"sites": ["*"], "schedules": ["sre"], "contacts": ["email"]}]
+    receivers = load(tmp_path / "s/fra1-a/federation.yml")["receivers"]
+    assert [receiver["email_configs"][0]["to"] for receiver in receivers] == ["{{ .User.email }}", "alice@example.org"]
 
 
 def test_ending_the_input_writes_nothing(tmp_path):
