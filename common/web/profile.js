@@ -31,7 +31,8 @@ const defaultZone = p => `Default (${p.default_time_zone || "UTC"})`;
 /** @param {Profile} p */
 function openZone(p) {
   const current = p.time_zone.value || "", device = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const zones = [...new Set(["", device, current, "UTC", ...Intl.supportedValuesOf("timeZone")])];
+  const known = /** @type {{supportedValuesOf?: (key: string) => string[]}} */ (Intl).supportedValuesOf?.("timeZone") || [];
+  const zones = [...new Set(["", device, current, "UTC", ...known])];
   const input = select("time-zone", zones.map(zone => [zone, zone === device ? `${zone} (this device)` : zone || defaultZone(p)]), current);
   dialog("Change time zone", [field("Time zone", input, "Notifications show times in this time zone.")],
     { text: "Save", run: () => saveSetting(p.time_zone, input.value || null) });

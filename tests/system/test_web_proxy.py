@@ -240,7 +240,7 @@ def test_all_works_below_a_path(tmp_path: Path, stripped: bool) -> None:
             phone.until("No alerts.")
             assert phone.run("return location.href") == cluster.page(name, "#/alerts?filter=%7Ba%3D%22b%22%7D")
             views = phone.run("return [...document.querySelectorAll('nav a')].map(a => a.href)")
-            assert len(views) == (6 if "/" in name else 11)
+            assert len(views) == (6 if "/" in name else 13)
             for view in views:
                 assert view.startswith(cluster.page(name, "#/")), view
                 phone.run("document.getElementById('main').replaceChildren(); location.href = arguments[0]", view)

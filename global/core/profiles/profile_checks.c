@@ -5,6 +5,7 @@
 #include "global/core/access/sessions.h"
 #include "global/core/node/node.h"
 #include "global/core/profiles/contact_value.h"
+#include "global/core/rosters/rosters.h"
 
 #include <errno.h>
 
@@ -106,6 +107,14 @@ static int check_new_contact(const struct profile_change *c, struct str *value, 
 
 static int check_removal(const struct profile_change *c, struct err *err)
 {
+    struct str key = edit_contact_key(c->key);
+
+    if (labels_get(c->before->user.contacts, key).n > 0 &&
+        rosters_need_contact(c->g, c->key.name, key))
+        return err_set(err, -EINVAL,
+                       "a site needs the contact \"" STR_FMT
+                       "\" to page this user on standby; change it instead of removing it",
+                       STR_ARG(key));
     return check_rule_contacts(c, err);
 }
 

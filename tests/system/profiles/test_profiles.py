@@ -17,6 +17,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, path) for path in ("..", "../access", "../../../deploy/lib")]
 
 import browser
+import phones
 import web_catalog
 import web_checks
 from access_world import PATIENCE_S, World, bearer, password, token, token_entry
@@ -33,8 +34,10 @@ def hook(name, url):
 @pytest.fixture(name="w", scope="module")
 def world(tmp_path_factory):
     """Carol is on call for storage."""
-    with closing(World(str(tmp_path_factory.mktemp("profiles")))) as w:
-        c = w.config
+    with closing(World(str(tmp_path_factory.mktemp("profiles")))) as w, closing(phones.Phones(lambda: w.global_url("g1"))) as fake:
+        c, w.twilio = w.config, fake.twilio
+        c["receivers"] += [fake.receiver(name, "{{ .User.mobile }}", method, w.global_url("g1") + "/api/v1/twilio")
+                           for name, method in (("call", "call"), ("text", "sms"))]
         c["receivers"] += [hook("sms", "@RECEIVER@/sms/{{ .User.phone }}"), hook("mail", "@RECEIVER@/mail/{{ .User.email }}"),
                            hook("push", "@RECEIVER@/push/{{ .User.topic }}"), hook("own", "{{ .User.server }}"),
                            hook("broken", f"http://{w.address('unused')}/{{{{ .User.pager }}}}")]
@@ -45,8 +48,8 @@ def world(tmp_path_factory):
         c["users"][0]["contacts"] |= {"server": "@RECEIVER@/own", "badge": "17", "pager": "p1"}
         c["users"][0]["notify"] += [{"receiver": "own", "after": "90s"}, {"receiver": "broken", "after": "1h"}]
         c["editing"] = {"users": True}
-        c["profiles"] = {"contacts": ["phone", "email", "topic", "server", "badge", "pager"], "visible_contacts": ["phone"],
-                         "receivers": ["push"], "phone_prefixes": ["+49"], "email_domains": ["example.org"]}
+        c["profiles"] = {"contacts": ["phone", "mobile", "email", "topic", "server", "badge", "pager"], "visible_contacts": ["phone"],
+                         "receivers": ["push", "call", "text"], "phone_prefixes": ["+49"], "email_domains": ["example.org"]}
         c["access"]["tokens"].append(token_entry("root", role="admin"))
         c["rosters"] = [{"sites": ["fra1"], "schedules": ["storage"], "contacts": ["phone"]}]
         w.federation_extra = yaml.safe_dump({
@@ -189,6 +192,26 @@ def test_a_reset_does_not_take_back_a_reassigned_number(w):
     rejected(reset(w, "alice/contacts.phone"), 409, "another user")
 
 
+def test_twilio_delivers_the_code_and_a_reply_counts_for_the_paged_user(w):
+    number = "+491715550166"
+    send_code(w, "carol", "mobile", number)
+    send_code(w, "carol", "mobile", number, receiver="call")
+    text, call = w.twilio.said()
+    assert [(sent["sid"][:2], sent["to"]) for sent in (text, call)] == [("SM", number), ("CA", number)]
+    assert re.search(r"code( \d){8}", call["text"])
+    assert put(w, "carol/contacts.mobile", number, code=re.search(r"code (\d{8})", text["text"])[1]).status == 200
+    assert put(w, "carol/notify", [{"receiver": "text"}, {"receiver": "mail"}]).status == 200
+
+    w.config["users"][1]["contacts"]["mobile"] = number  # A rollout gives Bob the same number.
+    assert [response.status for response in w.reload()] == [200, 200]
+    incident = w.fire("storage")
+    wait_for("the recorded page", PATIENCE_S, lambda: "carol/text" in str(get(w, f"incidents/{incident}")["timeline"]))
+    status, answer = phones.post(w.global_url("g1") + "/api/v1/twilio", {"MessageSid": "SM" + "1" * 32, "From": number, "Body": "1"})
+    assert status == 200 and get(w, f"incidents/{incident}").get("acked_by") == "carol", answer
+    assert reset(w, "carol/contacts.mobile", USER).status == 200
+    wait_for("the notice", PATIENCE_S, lambda: "changed the mobile contact" in str(w.twilio.said()))
+
+
 def test_a_user_stays_reachable(w):
     rejected(put(w, "bob/notify", [{"receiver": "hook"}]), 400, "profiles.receivers")
     rejected(put(w, "bob/notify", [{"receiver": "push"}]), 400, 'needs the contact "topic"')
@@ -313,10 +336,11 @@ def test_pages_follow_a_change_after_a_failover_and_on_standby(w):
     def roster():
         return w.call("fra1/e1", "GET", "/api/v1/standby", password(USER)).body["roster"]
 
-    number, before = "+491715550177", roster()
+    number = "+491715550177"
     send_code(w, "carol", "phone", number)
-    assert put(w, "carol/contacts.phone", number, code=last_code(w, number)).status == 200
-    wait_for("the new roster", PATIENCE_S, lambda: roster() != before)
+    saved = put(w, "carol/contacts.phone", number, code=last_code(w, number))
+    assert saved.status == 200
+    wait_for("the new roster", PATIENCE_S, lambda: roster().get("updated_at", "") >= saved.body["edit"]["edited_at"])
     first = w.duty_holder("fra1")
     w.kill(first)
     assert next_page(w, "/sms/") == f"/sms/{number}"
