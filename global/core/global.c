@@ -73,6 +73,7 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/replication/peer_positions.h"
 #include "global/core/rosters/rosters.h"
 #include "global/core/shutdown.h"
 #include "global/core/sites/clock_skew.h"
@@ -137,6 +138,8 @@ static bool restore_meta(struct global *g, const struct row_op *row)
         ok = pagerduty_lookup_restore(g, row->key, o);
     } else if (str_starts(row->key, STR(DELETED_STREAM_ROW_PREFIX))) {
         ok = deleted_stream_restore(g, row->key);
+    } else if (str_starts(row->key, STR(PEER_POSITION_ROW_PREFIX))) {
+        ok = peer_position_restore(g, row->key, o);
     } else if (str_starts(row->key, STR(MISSED_ROW_PREFIX))) {
         ok = missed_alerts_restore(g, row->key, o);
     } else if (str_starts(row->key, STR(OUTAGE_ROW_PREFIX))) {

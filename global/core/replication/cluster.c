@@ -45,7 +45,11 @@ static struct cluster_node *sender_node(struct global *g, const struct cluster_m
     if (n == NULL && m->nodes_n == CLUSTER_NODES_MAX)
         return NULL;
     if (n == NULL) {
+        struct peer_position stored = peer_position_of(g, w->node);
+
         n = &m->nodes[m->nodes_n++];
+        n->epoch = stored.epoch;
+        n->upto = stored.upto;
         memcpy(n->name, w->node.p, w->node.n);
         n->request_mono_ms = n->answer_mono_ms = node_now(g).mono_ms;
     }
@@ -382,6 +386,7 @@ void global_cluster_start(struct global *g, const struct engine_start *start, st
     struct global_cluster *m = node_modules(g)->cluster;
     struct cluster_options o = m->options;
 
+    peer_positions_start(g, out);
     o.seed = xxh64(start->boot, strlen(start->boot), 0);
     if (o.name.n == 0 || !cluster_start(&m->base, &o, node_now(g), out))
         return;
@@ -411,6 +416,7 @@ void global_cluster_free(struct global *g)
 
     cluster_clear(&t->base);
     free(t->nodes);
+    free(t->positions.v);
     free(t->name);
     free(t->label);
     free(node_modules(g)->cluster);

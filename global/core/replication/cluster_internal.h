@@ -1,7 +1,9 @@
-/* The private state of the cluster. Only cluster.c and cluster_mirrors.c may access it. */
+/* The private state of the cluster. Only cluster.c, cluster_mirrors.c and peer_positions.c may
+ * access it. */
 #pragma once
 
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/peer_positions.h"
 
 enum cluster_rejection {
     CLUSTER_REJECTED_MALFORMED,
@@ -43,6 +45,10 @@ struct global_cluster {
     struct cluster base; /* base.gossip is NULL if clustering is disabled. */
     struct cluster_node *nodes;
     size_t nodes_n;
+    struct {
+        struct peer_position *v;
+        size_t n, cap;
+    } positions; /* The positions in the database. */
     /* This node's mirrors have been broadcast up to this epoch and version. */
     uint64_t sent_epoch, sent_ver;
     int64_t announce_mono_ms; /* When to announce this node's latest mirror version. */

@@ -170,13 +170,17 @@ static int64_t repeat_requests(struct global *g)
 
 void cluster_mirrors_joined(struct global *g, struct str peer)
 {
+    /* By default, a node's name in the cluster is the name in its certificate. Otherwise, the
+     * stored position applies from the second request on. */
+    struct peer_position stored = peer_position_of(g, peer);
+
     for (size_t i = 0; i < node_modules(g)->cluster->nodes_n; i++) {
         if (str_eq_c(peer, node_modules(g)->cluster->nodes[i].peer)) {
             node_modules(g)->cluster->nodes[i].needs_request = true;
             return;
         }
     }
-    request_mirrors(g, peer, 0, (struct version_range){0});
+    request_mirrors(g, peer, stored.epoch, (struct version_range){.since = stored.upto});
 }
 
 /* Passes the message's mirrors to mirror_receive. Returns false if any of them was rejected because
@@ -256,6 +260,7 @@ void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
     }
     if (is_contiguous(n, w) && (w->epoch > n->epoch || w->upto > n->upto)) {
         advance_position(n, w);
+        peer_position_advance(g, w->node, n->epoch, n->upto, out);
         n->needs_request = w->last > n->upto || n->early_n > 0;
         /* Request the rest of a truncated message immediately. */
         n->request_mono_ms = min_i64(

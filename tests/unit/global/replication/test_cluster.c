@@ -252,6 +252,54 @@ static void a_restarted_node_fetches_mirrors_immediately(void **state)
     pair_free(p);
 }
 
+enum { EARLIER_INCIDENTS = 3 * PEER_POSITION_INTERVAL };
+
+static void open_at_g1(struct cluster_pair *p, uint64_t fp)
+{
+    char name[24];
+
+    (void)snprintf(name, sizeof(name), "N%lu", fp);
+    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = fp, .fp = fp, .name = name);
+}
+
+/* Returns the number of mirrors that g1 sends after g2 has crashed and missed one incident. */
+static uint64_t mirrors_sent_for_restart(bool regressed)
+{
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
+    uint64_t sent;
+
+    pair_grant_duty(p);
+    for (uint64_t fp = 1; fp <= EARLIER_INCIDENTS; fp++)
+        open_at_g1(p, fp);
+    pair_run(p, 3 * MS_PER_S);
+    p->partitioned = true;
+    open_at_g1(p, EARLIER_INCIDENTS + 1);
+    pair_run(p, SOON_MS);
+    assert_int_equal(mirrors_of_incidents(p, 1), EARLIER_INCIDENTS);
+    p->partitioned = false;
+    sent = cluster_of(p, 0)->count.mirrors_sent;
+    engine_free(p->v[1].engine);
+    pair_start(p, 1, "b007b007b007b00a", regressed);
+    pair_run(p, MS_PER_S);
+    assert_int_equal(mirrors_of_incidents(p, 1), EARLIER_INCIDENTS + 1);
+    assert_int_equal(mirrors_epoch(global_of_world(&p->v[0])), 1);
+    sent = cluster_of(p, 0)->count.mirrors_sent - sent;
+    pair_free(p);
+    return sent;
+}
+
+static void a_restarted_node_fetches_only_recent_mirrors(void **state)
+{
+    (void)state;
+    assert_in_range(mirrors_sent_for_restart(false), 1, PEER_POSITION_INTERVAL + 1);
+}
+
+static void a_node_that_has_lost_rows_fetches_all_mirrors(void **state)
+{
+    (void)state;
+    assert_true(mirrors_sent_for_restart(true) > EARLIER_INCIDENTS);
+}
+
 static void a_database_loss_starts_a_new_epoch(void **state)
 {
     struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
@@ -469,6 +517,8 @@ int main(void)
         cmocka_unit_test(unack_and_resolve_need_the_paging_node_during_a_partition),
         cmocka_unit_test(a_reconnected_node_fetches_all_missed_mirrors),
         cmocka_unit_test(a_restarted_node_fetches_mirrors_immediately),
+        cmocka_unit_test(a_restarted_node_fetches_only_recent_mirrors),
+        cmocka_unit_test(a_node_that_has_lost_rows_fetches_all_mirrors),
         cmocka_unit_test(a_database_loss_starts_a_new_epoch),
         cmocka_unit_test(messages_signed_with_another_key_are_rejected),
         cmocka_unit_test(invalid_messages_are_ignored),
