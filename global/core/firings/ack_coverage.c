@@ -5,6 +5,7 @@
 #include "global/core/config/config.h"
 #include "global/core/firings/ends.h"
 #include "global/core/firings/older_releases.h"
+#include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
@@ -68,6 +69,7 @@ static void set_covered(struct incident *i, struct member *m, uint64_t acks)
     m->answers = (struct firing_answers){.acks = m->holds_open ? acks : 0,
                                          .is_suppressed = member_suppressed(m)};
     ack_list_count_firing(&i->acks, m->answers, 1);
+    firing_index_rehash(i, m);
 }
 
 bool member_is_in_gap(const struct global *g, const struct incident *i, const struct member *m)

@@ -71,6 +71,18 @@ static void remove_member(struct incident *i, struct member *m, size_t at)
     else if (i->firing_sites.v[at].member == m)
         VEC_REMOVE(&i->firing_sites, at);
     TAILQ_REMOVE(&i->holding, m, holding_link);
+    if (i->firing_sites.n == 0)
+        VEC_CLEAR(&i->firing_sites);
+}
+
+void firing_index_rehash(struct incident *i, struct member *m)
+{
+    i->holding_hash -= m->episode_hash;
+    i->returned_hash -= m->counts_as_returned ? m->episode_hash : 0;
+    m->episode_hash = m->held ? hash_mix(m->fp, m->s.episode) : 0;
+    m->counts_as_returned = m->covered && m->s.episode != m->joined.episode;
+    i->holding_hash += m->episode_hash;
+    i->returned_hash += m->counts_as_returned ? m->episode_hash : 0;
 }
 
 void firing_index_set(struct incident *i, struct member *m, bool held)
@@ -81,6 +93,7 @@ void firing_index_set(struct incident *i, struct member *m, bool held)
     i->standings.has_left_out |=
         member_is_left_out(m) || m->suppression.ended_wall_ms > i->opened_wall_ms;
     m->held = held;
+    firing_index_rehash(i, m);
     if (held)
         i->newest_episode_mono_ms =
             max_i64(i->newest_episode_mono_ms, m->firing.episode.from_mono_ms);

@@ -9,6 +9,8 @@ struct member;
 struct site;
 
 void firing_index_set(struct incident *i, struct member *m, bool held);
+/* Updates the incident's hashes. Call it after changing m->covered. */
+void firing_index_rehash(struct incident *i, struct member *m);
 
 /* Returns the site's first member that holds the incident open, or NULL if there is none. */
 const struct member *firing_index_first(const struct incident *i, const struct site *site);

@@ -120,6 +120,9 @@ struct incident {
     /* ---- incident/firing_by_site.c: the firing members, indexed by site ---- */
     TAILQ_HEAD(, member) holding;   /* The members that hold the incident open, grouped by site. */
     int64_t newest_episode_mono_ms; /* No episode in `holding` began after this time. */
+    /* Hashes of the episodes in `holding`, and of those among them that an ack covers although they
+     * began after their member joined. */
+    uint64_t holding_hash, returned_hash;
     struct {
         struct firing_site {
             const struct site *site;

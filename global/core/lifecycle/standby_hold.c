@@ -1,6 +1,5 @@
 #include "global/core/lifecycle/standby_hold.h"
 
-#include "common/base/hash.h"
 #include "common/core/escalation/standby_record.h"
 #include "common/core/mute/silence.h"
 #include "global/core/incident/holder.h"
@@ -51,7 +50,6 @@ static bool overrides_site(const struct incident *i)
 struct standby_hold standby_hold_of(const struct global *g, const struct incident *i)
 {
     struct standby_hold hold = {0};
-    const struct member *m;
 
     if (i->resolved || i->system != NULL)
         return hold;
@@ -75,10 +73,7 @@ struct standby_hold standby_hold_of(const struct global *g, const struct inciden
     } else if (!hold.overrides && !incident_has_ack(i)) {
         return hold;
     }
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (hold.for_ms > 0 || hold.overrides || (m->covered && m->s.episode != m->joined.episode))
-            hold.alerts_hash += hash_mix(m->fp, m->s.episode);
-    }
+    hold.alerts_hash = hold.for_ms > 0 || hold.overrides ? i->holding_hash : i->returned_hash;
     return hold;
 }
 

@@ -143,6 +143,8 @@ struct member {
      * incident code. */
     TAILQ_ENTRY(member) holding_link;
     bool held;
+    bool counts_as_returned; /* `episode_hash` is part of the incident's `returned_hash`. */
+    uint64_t episode_hash;   /* The member's part of its incident's `holding_hash`. */
 };
 
 /* An iterator over all members that can be resumed in a later engine step. It stays valid if its
