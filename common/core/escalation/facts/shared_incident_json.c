@@ -121,10 +121,64 @@ static void put_coverage(struct json_writer *w, const struct shared_incident *i,
         JSON_PUT(w, KV("lap", a->lap));
 }
 
-static void put_ack_alerts(struct json_writer *w, const struct ack *a)
+static bool lists_episode(const struct firing_set *s, const struct listed_episode *e)
+{
+    VEC_EACH (&s->listed, const struct listed_episode, it) {
+        if (it->alert != e->alert || it->starts_wall_ms != e->starts_wall_ms)
+            continue;
+        if (episode_id_cmp(it->id, e->id) == 0 && strcmp(it->stream, e->stream) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* An alert's episodes are kept or left out together, because firing_set_has compares them. */
+static bool repeats_alert(const struct firing_set *later, const struct firing_set *s,
+                          uint64_t alert)
+{
+    VEC_EACH (&s->listed, const struct listed_episode, e) {
+        if (e->alert == alert && !lists_episode(later, e))
+            return false;
+    }
+    return true;
+}
+
+static void unlist_repeated(struct firing_set *s, const struct firing_set *later)
+{
+    for (size_t n = 0; n < s->listed.n;) {
+        if (repeats_alert(later, s, s->listed.v[n].alert))
+            firing_set_unlist(s, s->listed.v[n].alert);
+        else
+            n++;
+    }
+}
+
+/* Leaves out the alerts that a later ack lists again, so that the size does not grow with the
+ * number of acks times the number of alerts. */
+static void put_episodes(struct json_writer *w, const struct shared_incident *i,
+                         const struct ack *a)
+{
+    struct firing_set rest = {0};
+
+    /* The cursors of a snooze cover more if its list is incomplete. */
+    if (a->snooze_ms > 0 && !is_covered_by_other_ack(i, a)) {
+        firing_set_write_listed(w, "episodes", &a->firings);
+        return;
+    }
+    (void)firing_set_merge(&rest, &(struct firing_set){.listed = a->firings.listed});
+    VEC_EACH (&i->acks, const struct ack, b) {
+        if (!b->revoked && b->lists_episodes && b->gaps >= a->gaps && replaces(b, a))
+            unlist_repeated(&rest, &b->firings);
+    }
+    firing_set_write_listed(w, "episodes", &rest);
+    firing_set_clear(&rest);
+}
+
+static void put_ack_alerts(struct json_writer *w, const struct shared_incident *i,
+                           const struct ack *a)
 {
     if (a->lists_episodes && !a->revoked)
-        firing_set_write_listed(w, "episodes", &a->firings);
+        put_episodes(w, i, a);
     if (a->revoked || a->alerts.n == 0)
         return;
     json_key_array(w, "alerts");
@@ -148,7 +202,7 @@ static void put_mirror_acks(struct json_writer *w, const struct shared_incident 
         if (brevity < NO_KNOWN)
             put_coverage(w, i, a);
         if (brevity < NO_SITES)
-            put_ack_alerts(w, a);
+            put_ack_alerts(w, i, a);
         json_close_object(w);
     }
     json_close_array(w);
@@ -191,7 +245,7 @@ void shared_incident_write_row(struct json_writer *w, const struct shared_incide
         JSON_PUT_FIELDS(w, ack_fields, a);
         JSON_PUT_FIELDS(w, answer_fields, a);
         put_coverage(w, i, a);
-        put_ack_alerts(w, a);
+        put_ack_alerts(w, i, a);
         json_close_object(w);
     }
     json_close_array(w);
