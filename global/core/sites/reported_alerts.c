@@ -6,6 +6,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
+#include "global/core/sites/member_texts.h"
 #include "global/core/sites/report_tombstones.h"
 #include "global/core/sites/reported_alert_row.h"
 #include "global/core/sites/site_liveness.h"
@@ -32,7 +33,7 @@ static struct str incident_id_of(const struct member *m)
 static void member_free(struct member *m)
 {
     free(m->restored_incident);
-    free(m->texts);
+    member_texts_unref(m->texts);
     free(m);
 }
 
@@ -141,64 +142,13 @@ static struct member *member_make(struct global *g, struct stream *s, uint64_t f
     return m;
 }
 
-/* ---- string storage (one block per member, with the label arrays first) ---- */
-
-struct packer {
-    struct label *labels;
-    char *bytes;
-};
-
-static size_t labels_bytes(struct labels l)
-{
-    size_t n = 0;
-
-    LABELS_EACH (&l, it)
-        n += sizeof(*it) + it->name.n + it->value.n;
-    return n;
-}
-
-static struct str pack_str(struct packer *p, struct str s)
-{
-    char *to = p->bytes;
-
-    if (s.n > 0)
-        memcpy(to, s.p, s.n);
-    p->bytes += s.n;
-    return (struct str){.p = to, .n = s.n};
-}
-
-static struct labels pack_labels(struct packer *p, struct labels l)
-{
-    struct label *v = p->labels;
-
-    p->labels += l.n;
-    for (size_t i = 0; i < l.n; i++) {
-        v[i].name = pack_str(p, l.v[i].name);
-        v[i].value = pack_str(p, l.v[i].value);
-    }
-    return (struct labels){.v = v, .n = l.n};
-}
-
 static void set_state(struct member *m, const struct member_state *s)
 {
-    size_t n = labels_bytes(s->labels) + labels_bytes(s->annotations) + s->suppressed.n +
-               s->reason.n + s->generator_url.n + 1;
-    char *texts = xmalloc(n);
-    struct packer p = {.labels = (struct label *)(void *)texts};
-
-    p.bytes = texts + (s->labels.n + s->annotations.n) * sizeof(struct label);
     m->stream->firing_n -= m->s.firing;
     m->stream->firing_n += s->firing;
-    m->s = *s;
     m->edge_suppressed = s->suppressed.n > 0;
     m->silenced_by_copy = false;
-    m->s.labels = pack_labels(&p, s->labels);
-    m->s.annotations = pack_labels(&p, s->annotations);
-    m->s.suppressed = pack_str(&p, s->suppressed);
-    m->s.reason = pack_str(&p, s->reason);
-    m->s.generator_url = pack_str(&p, s->generator_url);
-    free(m->texts);
-    m->texts = texts;
+    member_copy_state(m, s);
 }
 
 /* ---- deciding which members hold an incident open ---- */

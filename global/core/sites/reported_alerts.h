@@ -5,8 +5,8 @@
  * A firing member holds its incident open unless it is released, which stale_reports.h decides.
  *
  * Resolved members are kept until the incident code deletes them together with their incident, or
- * earlier if the table fills up. Resolved members without an incident are kept for
- * MEMBER_ORPHAN_MS. */
+ * earlier if their own retention ends or the table fills up. Resolved members without an incident
+ * are kept for MEMBER_ORPHAN_MS. */
 #pragma once
 
 #include "common/base/map.h"
@@ -30,7 +30,7 @@ struct global;
 struct incident;
 struct members;
 
-/* The contents of a row. When the state is part of a member, the member owns the strings. */
+/* The contents of a row. When the state is part of a member, the strings are in its `texts`. */
 struct member_state {
     uint64_t epoch, seq, episode;
     bool firing;
@@ -86,7 +86,7 @@ struct member {
     struct stream *stream; /* Determines the member's site. */
     uint64_t fp;
     struct member_state s;
-    char *texts;
+    struct member_texts *texts;
     struct member_firing firing;
     struct member_suppression suppression;
     struct page_wait page_wait;

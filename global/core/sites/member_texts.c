@@ -1,0 +1,101 @@
+#include "global/core/sites/member_texts.h"
+
+#include "global/core/sites/reported_alerts.h"
+
+struct member_texts {
+    size_t references;
+    struct label labels[]; /* The labels and annotations, followed by the bytes of all strings. */
+};
+
+struct packer {
+    struct label *labels;
+    char *bytes;
+};
+
+static size_t labels_bytes(struct labels l)
+{
+    size_t n = 0;
+
+    LABELS_EACH (&l, it)
+        n += sizeof(*it) + it->name.n + it->value.n;
+    return n;
+}
+
+static struct str pack_str(struct packer *p, struct str s)
+{
+    char *to = p->bytes;
+
+    if (s.n > 0)
+        memcpy(to, s.p, s.n);
+    p->bytes += s.n;
+    return (struct str){.p = to, .n = s.n};
+}
+
+static struct labels pack_labels(struct packer *p, struct labels l)
+{
+    struct label *v = p->labels;
+
+    p->labels += l.n;
+    for (size_t i = 0; i < l.n; i++) {
+        v[i].name = pack_str(p, l.v[i].name);
+        v[i].value = pack_str(p, l.v[i].value);
+    }
+    return (struct labels){.v = v, .n = l.n};
+}
+
+/* Copies the strings of `s` into a new block, and makes `s` point to the copies. */
+static struct member_texts *pack(struct member_state *s)
+{
+    struct member_texts *t =
+        xmalloc(sizeof(*t) + labels_bytes(s->labels) + labels_bytes(s->annotations) +
+                s->suppressed.n + s->reason.n + s->generator_url.n + 1);
+    struct packer p = {.labels = t->labels,
+                       .bytes = (char *)(t->labels + s->labels.n + s->annotations.n)};
+
+    t->references = 1;
+    s->labels = pack_labels(&p, s->labels);
+    s->annotations = pack_labels(&p, s->annotations);
+    s->suppressed = pack_str(&p, s->suppressed);
+    s->reason = pack_str(&p, s->reason);
+    s->generator_url = pack_str(&p, s->generator_url);
+    return t;
+}
+
+static struct member_texts *share(struct member_state *s, const struct member *with)
+{
+    with->texts->references++;
+    s->labels = with->s.labels;
+    s->annotations = with->s.annotations;
+    s->suppressed = with->s.suppressed;
+    s->reason = with->s.reason;
+    s->generator_url = with->s.generator_url;
+    return with->texts;
+}
+
+static bool has_same_texts(const struct member *m, const struct member_state *s)
+{
+    if (m->texts == NULL || !str_eq(m->s.reason, s->reason) ||
+        !str_eq(m->s.suppressed, s->suppressed))
+        return false;
+    return str_eq(m->s.generator_url, s->generator_url) &&
+           labels_eq(m->s.annotations, s->annotations) && labels_eq(m->s.labels, s->labels);
+}
+
+void member_copy_state(struct member *m, const struct member_state *state)
+{
+    const struct member *same = member_next_report(m, NULL);
+    struct member_texts *old = m->texts;
+    struct member_state copy = *state;
+
+    while (same != NULL && !has_same_texts(same, state))
+        same = member_next_report(m, same);
+    m->texts = same != NULL ? share(&copy, same) : pack(&copy);
+    m->s = copy;
+    member_texts_unref(old);
+}
+
+void member_texts_unref(struct member_texts *t)
+{
+    if (t != NULL && --t->references == 0)
+        free(t);
+}
