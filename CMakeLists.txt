@@ -115,7 +115,7 @@ set_source_files_properties(common/core/web/openapi.c PROPERTIES OBJECT_DEPENDS 
 tocsin_library(edge_core edge/core)
 target_link_libraries(edge_core PUBLIC core PkgConfig::LZ4)
 tocsin_library(global_core global/core)
-target_link_libraries(global_core PUBLIC core ${CJOSE})
+target_link_libraries(global_core PUBLIC core ${CJOSE} PkgConfig::LZ4)
 tocsin_library(io common/io)
 target_link_libraries(io PUBLIC core PkgConfig::LIBEVENT CURL::libcurl OpenSSL::SSL PkgConfig::SQLITE PkgConfig::CRYPT
                                 PkgConfig::LZ4 ZLIB::ZLIB ${WSLAY} Threads::Threads)

@@ -2,6 +2,7 @@
 
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -47,9 +48,10 @@ uint64_t global_digest(const struct global *g)
     uint64_t sum = global_digest_alerts(g) + incident_digest(g);
 
     for (const struct mirror *m = mirror_first(g); m != NULL; m = mirror_next(m)) {
+        struct arena *a CLEARED_ARENA = arena_new(0);
         uint64_t h = hash_mix(str_hash(m->incident), str_hash(m->origin));
 
-        sum += hash_mix(hash_mix(hash_mix(h, m->epoch), m->ver), str_hash(m->body));
+        sum += hash_mix(hash_mix(hash_mix(h, m->epoch), m->ver), str_hash(mirror_body(m, a)));
     }
     return sum;
 }

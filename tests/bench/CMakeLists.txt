@@ -39,7 +39,7 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Release
     get_target_property(sources global_core SOURCES)
     add_library(global_core_counted STATIC ${sources})
     set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-fno-sanitize=all;-fsanitize-coverage=trace-pc")
-    target_link_libraries(global_core_counted PUBLIC core ${CJOSE})
+    target_link_libraries(global_core_counted PUBLIC core ${CJOSE} PkgConfig::LZ4)
     add_executable(bench_global_counted global.c hierarchy.c)
     target_link_libraries(bench_global_counted PRIVATE global_core_counted)
     add_dependencies(unit_tests bench_global_counted)

@@ -37,7 +37,8 @@ qsort bsearch
 __udivti3 __umodti3 __modti3 __stack_chk_fail _GLOBAL_OFFSET_TABLE_ __tls_get_addr __cpu_model __cpu_indicator_init
 """.split()
 ALLOWED_PATTERNS = [
-    r"^json_(object|tokener|type)_", r"^yaml_(parser|event|token)_", r"^_ZN?K?3re2", r"^uc_", r"^LZ4_(compress_default|decompress_safe)$",
+    r"^json_(object|tokener|type)_", r"^yaml_(parser|event|token)_", r"^_ZN?K?3re2", r"^uc_",
+    r"^LZ4_(compress_(default|fast_continue)|decompress_safe(_usingDict)?|initStream|loadDict)$",
     r"^(EVP_|HMAC$|SHA256|CRYPTO_memcmp$)", r"^ERR_clear_error$|^CJOSE_HDR_",
     r"^cjose_(header_get|jwk_(import|get|release)|jws_(import|get|verify|release))",
     r"^__cxa_|^__gxx_personality_v0$|^_Unwind_Resume$", r"^_Z(dl|na|da|nw)", r"^_ZN?K?St", r"^_ZT[IVSh]",

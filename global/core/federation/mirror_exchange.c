@@ -13,6 +13,7 @@
 #include "global/core/replication/abridged_mirrors.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/cluster_mirrors.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
@@ -115,13 +116,14 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
         iter = (struct mirror_iter){first_after(&s->site->mirrors, s->poll_since),
                                     first_after(mirrors_for_all_sites(g), s->poll_since)};
     while ((m = next_mirror(&iter)) != NULL && !m->pending) {
+        struct arena *a CLEARED_ARENA = arena_new(0);
         struct mirror_wire sent;
 
-        if (bytes > 0 && bytes + m->body.n > POLL_ANSWER_MAX) {
+        if (bytes > 0 && bytes + mirror_body_size(m) > POLL_ANSWER_MAX) {
             upto = TAILQ_PREV(m, mirror_list, link)->ver;
             break;
         }
-        sent = mirror_for_next_edge(g, m, may_abridge);
+        sent = mirror_for_next_edge(g, m, may_abridge, a);
         if (timeline_mirror_is_empty(m, sent.body))
             continue;
         if (may_split && mirror_is_abridged(sent.body))

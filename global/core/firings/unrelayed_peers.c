@@ -9,6 +9,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/reported_alert_row.h"
@@ -186,7 +187,8 @@ static bool reports_cleared(const struct mirror *m, const struct site *site)
     const struct json_view *o = NULL, *cleared = NULL;
     const struct stream *s;
 
-    if (site == NULL || !m->has_cleared || json_view_parse_object(m->body, a, &o, NULL) < 0 ||
+    if (site == NULL || !m->has_cleared ||
+        json_view_parse_object(mirror_body(m, a), a, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO_OBJECT("cleared", &cleared)) < 0 || cleared == NULL)
         return false;
     TAILQ_FOREACH (s, &site->streams, site_link) {

@@ -12,6 +12,7 @@
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/abridged_mirrors.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
@@ -216,7 +217,7 @@ void timeline_preserve_lost(struct global *g, const struct mirror *before, struc
     struct arena *a CLEARED_ARENA = arena_new(0);
     uint64_t old_count = 0, new_count = 0;
 
-    if (i != NULL && json_view_parse_object(before->body, a, &old_body, NULL) == 0 &&
+    if (i != NULL && json_view_parse_object(mirror_body(before, a), a, &old_body, NULL) == 0 &&
         json_view_parse_object(now, a, &new_body, NULL) == 0 &&
         JSON_GET(old_body, NULL, INTO("entries", &old_count), INTO_ARRAY("log", &log)) == 0 &&
         JSON_GET(new_body, NULL, INTO("entries", &new_count)) == 0 && new_count < old_count)
@@ -275,7 +276,7 @@ static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
     int64_t order_ms = 0;
     struct gathered_entry e;
 
-    if (m == NULL || json_view_parse_object(m->body, a, &o, NULL) < 0)
+    if (m == NULL || json_view_parse_object(mirror_body(m, a), a, &o, NULL) < 0)
         return 0;
     if (JSON_GET(o, NULL, INTO("entries", &entries), INTO_ARRAY("log", &log)) < 0)
         entries = 0;

@@ -37,6 +37,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
@@ -503,6 +504,7 @@ const struct mirror_kind incident_mirror_kind = {
     .prefix = "",
     .per_incident = true,
     .has_rows = true,
+    .compresses_resolved = true,
     .merge = merge_mirror,
     .on_reset = timeline_preserve_lost,
     .start = retention_restore_tombstones,
@@ -513,8 +515,10 @@ const struct mirror_kind incident_mirror_kind = {
 
 void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out)
 {
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
     recovery_buffer_replay(g, i, out);
     for (struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
          m = mirror_other_of_next(m))
-        mirror_dispatch(g, m->origin, m->incident, m->body, out);
+        mirror_dispatch(g, m->origin, m->incident, mirror_body(m, a), out);
 }

@@ -16,6 +16,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/reconcile.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/reported_alerts.h"
@@ -166,7 +167,7 @@ int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out 
     if (wait > 0)
         return wait;
     remote = xcalloc(1, sizeof(*remote));
-    if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
+    if (json_view_parse_object(mirror_body(m, out_arena(out)), out_arena(out), &o, NULL) == 0 &&
         incident_read_mirrored(o, remote)) {
         struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
 

@@ -19,6 +19,7 @@
 #include "global/core/node/rows.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/report_tombstones.h"
@@ -128,7 +129,7 @@ static void restore_tombstone(struct global *g, struct mirror *own)
     uint64_t generation = 0;
     struct dedup *d;
 
-    if (json_view_parse_object(own->body, a, &o, NULL) < 0 || mirror_read_end(o) == 0)
+    if (json_view_parse_object(mirror_body(own, a), a, &o, NULL) < 0 || mirror_read_end(o) == 0)
         return;
     if (JSON_GET(o, NULL, INTO("dedup_key", &key), INTO("generation", &generation)) < 0 ||
         key.n != DEDUP_KEY_N)

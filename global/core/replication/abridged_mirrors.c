@@ -61,9 +61,10 @@ bool mirrors_may_be_abridged(const struct global *g)
     return !global_cluster_is_partitioned(g) && node_lacking(g, CAN_ABRIDGED_MIRRORS).n == 0;
 }
 
-struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m, bool may_abridge)
+struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m, bool may_abridge,
+                                        struct arena *a)
 {
-    struct mirror_wire w = mirror_wire_of(m);
+    struct mirror_wire w = mirror_wire_of(m, a);
 
     if (!may_abridge || m->full_copies < FULL_MIRROR_COPIES || m->kind->has_many_sites == NULL ||
         !m->kind->has_many_sites(g, str_sub(m->incident, strlen(m->kind->prefix), m->incident.n))) {
@@ -74,7 +75,7 @@ struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m
     if (m->abridged == NULL) {
         struct buf b CLEARED = BUF_EMPTY;
 
-        mirror_abridge(m->body, &b);
+        mirror_abridge(w.body, &b);
         if (b.n > MIRROR_BODY_MAX)
             return w;
         w.body = buf_str(&b);

@@ -13,6 +13,7 @@
 /* The second member of an abridged body that is for one site (incident/partial_mirrors.h). */
 #define PARTIAL_MEMBER "\"partial\":true"
 
+struct arena;
 struct buf;
 struct global;
 struct mirror;
@@ -28,6 +29,7 @@ bool mirror_abridges(struct str abridged, struct str body);
 /* Returns whether all other nodes support abridged mirrors, and none of them depends on the edges
  * for the full ones. */
 bool mirrors_may_be_abridged(const struct global *g);
-/* Returns the form of this node's mirror that the next edge receives. The result points into `m`.
- */
-struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m, bool may_abridge);
+/* Returns the form of this node's mirror that the next edge receives. The result points into `m`
+ * or the arena. */
+struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m, bool may_abridge,
+                                        struct arena *a);

@@ -2,6 +2,7 @@
 
 #include "common/core/gossip/wire/protobuf.h"
 #include "common/core/model/cert_identity.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 
@@ -67,13 +68,14 @@ void cluster_message_add(const struct global *g, struct buf *b, const struct clu
 
 void cluster_message_add_mirror(struct buf *b, const struct mirror *m)
 {
+    struct arena *a CLEARED_ARENA = arena_new(0);
     size_t opened = pb_open(b, MESSAGE_MIRROR);
 
     pb_put_bytes(b, MIRROR_ORIGIN, m->origin);
     pb_put_bytes(b, MIRROR_INCIDENT, m->incident);
     pb_put_u64(b, MIRROR_EPOCH, m->epoch);
     pb_put_u64(b, MIRROR_VER, m->ver);
-    pb_put_bytes(b, MIRROR_BODY, m->body);
+    pb_put_bytes(b, MIRROR_BODY, mirror_body(m, a));
     pb_put_bytes(b, MIRROR_MAC, (struct str){.p = m->mac, .n = MIRROR_MAC_HEX});
     pb_close(b, opened);
 }

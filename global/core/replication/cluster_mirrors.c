@@ -5,6 +5,7 @@
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/cluster_internal.h"
 #include "global/core/replication/cluster_message.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 
@@ -35,7 +36,8 @@ static void add_mirrors(const struct global *g, struct cluster_message *w, struc
 
     for (const struct mirror *m = mirror_own_after(g, w->since);
          m != NULL && !m->pending && m->ver <= w->upto; m = TAILQ_NEXT(m, link)) {
-        if (n > 0 && (b->n + m->body.n > MESSAGE_BYTES_MAX || n == CLUSTER_MESSAGE_MIRRORS_MAX)) {
+        if (n > 0 &&
+            (b->n + mirror_body_size(m) > MESSAGE_BYTES_MAX || n == CLUSTER_MESSAGE_MIRRORS_MAX)) {
             w->upto = TAILQ_PREV(m, mirror_list, link)->ver;
             break;
         }

@@ -5,6 +5,7 @@
 #include "common/base/utf8.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirrors.h"
 
 #include <errno.h>
@@ -67,11 +68,11 @@ int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *
     return 0;
 }
 
-struct mirror_wire mirror_wire_of(const struct mirror *m)
+struct mirror_wire mirror_wire_of(const struct mirror *m, struct arena *a)
 {
     return (struct mirror_wire){.incident = m->incident,
                                 .origin = m->origin,
-                                .body = m->body,
+                                .body = mirror_body(m, a),
                                 .mac = {.p = m->mac, .n = MIRROR_MAC_HEX},
                                 .epoch = m->epoch,
                                 .ver = m->ver};
@@ -85,7 +86,9 @@ void mirror_write_wire(struct json_writer *w, struct mirror_wire m)
 
 void mirror_write(struct json_writer *w, const struct mirror *m)
 {
-    mirror_write_wire(w, mirror_wire_of(m));
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    mirror_write_wire(w, mirror_wire_of(m, a));
 }
 
 static struct str secret(const struct global *g)
@@ -138,7 +141,8 @@ void mirror_compute_mac(const struct global *g, const struct mirror_wire *w,
 
 void mirror_sign(const struct global *g, struct mirror *m)
 {
-    struct mirror_wire w = mirror_wire_of(m);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct mirror_wire w = mirror_wire_of(m, a);
 
     mirror_compute_mac(g, &w, m->mac);
 }

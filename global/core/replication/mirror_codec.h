@@ -6,6 +6,7 @@
 #include "common/base/json/json_arena_tree.h"
 #include "global/core/replication/mirrors.h"
 
+struct arena;
 struct global;
 
 struct mirror_wire { /* A parsed mirror. Its strings are borrowed from the input. */
@@ -19,7 +20,7 @@ MUST_CHECK int mirror_read(const struct json_view *o, struct mirror_wire *ret, s
 /* Checks that the mirror's fields are within their limits and that its body is a JSON object. Does
  * not verify the MAC. */
 MUST_CHECK int mirror_check(const struct mirror_wire *w, struct err *err);
-struct mirror_wire mirror_wire_of(const struct mirror *m);
+struct mirror_wire mirror_wire_of(const struct mirror *m, struct arena *a);
 /* Writes the mirror's fields into a JSON object that the caller has opened. */
 void mirror_write_wire(struct json_writer *w, struct mirror_wire m);
 void mirror_write(struct json_writer *w, const struct mirror *m);

@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirrors.h"
 
 #include <assert.h>
@@ -137,8 +138,9 @@ void mirror_dispatch(struct global *g, struct str origin, struct str name, struc
 
 static void replay(struct global *g, const struct mirror *m, struct out *out)
 {
+    struct arena *a CLEARED_ARENA = arena_new(0);
     struct mirror_update u = {
-        .origin = m->origin, .name = m->incident, .body = m->body, .replayed = true};
+        .origin = m->origin, .name = m->incident, .body = mirror_body(m, a), .replayed = true};
 
     dispatch(g, u, out);
 }

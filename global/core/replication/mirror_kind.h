@@ -19,8 +19,8 @@ struct mirror_kind_states;
 struct out;
 
 /* One version of a mirror, as passed to the callbacks of its kind. The MAC has been verified, and
- * the body is valid JSON but otherwise unchecked. The strings are valid until the mirror is
- * published again. */
+ * the body is valid JSON but otherwise unchecked. The strings are valid until the callback returns
+ * or publishes the mirror again. */
 struct mirror_update {
     struct str origin, name, body;
     struct str id; /* The name without the kind's prefix. */
@@ -51,6 +51,8 @@ struct mirror_kind {
     /* True if the kind restores its state from separate database rows. This node's own mirrors are
      * then not replayed at startup. */
     bool has_rows;
+    /* True if the body of a resolved incident is compressed in memory (mirror_body.h). */
+    bool compresses_resolved;
 
     /* Create and free the kind's private state, which mirror_kind_state returns. */
     void *(*new_state)(void);

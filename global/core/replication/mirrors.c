@@ -8,6 +8,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/replication/abridged_mirrors.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -52,7 +53,6 @@ static void mirror_free(struct mirror *m)
     free(m->pieces);
     free(m->sites);
     free(m->links);
-    free(m->key);
     free(m);
 }
 
@@ -89,6 +89,11 @@ static struct str make_key(char *b, size_t size, struct str origin, struct str i
     *bytes_put(b, origin) = '\n';
     (void)bytes_put(b + origin.n + 1, incident);
     return (struct str){.p = b, .n = origin.n + 1 + incident.n};
+}
+
+static struct str key_of(const struct mirror *m)
+{
+    return (struct str){.p = m->origin.p, .n = m->origin.n + 1 + m->incident.n};
 }
 
 #define MIRROR_KEY_SIZE (IDENTITY_NAME_MAX + 1 + MIRROR_INCIDENT_MAX + 1)
@@ -162,10 +167,10 @@ static void link_other(struct mirrors *t, struct mirror *m)
     TAILQ_INSERT_TAIL(&t->others, m, link);
     HASH_FIND(hh, t->by_incident, m->incident.p, m->incident.n, group);
     if (group == NULL) {
-        group = xcalloc(1, sizeof(*group));
+        group = xcalloc(1, sizeof(*group) + m->incident.n);
         memcpy(group->incident, m->incident.p, m->incident.n);
         TAILQ_INIT(&group->list);
-        HASH_ADD(hh, t->by_incident, incident, m->incident.n, group);
+        HASH_ADD_KEYPTR(hh, t->by_incident, group->incident, m->incident.n, group);
     }
     TAILQ_INSERT_TAIL(&group->list, m, group_link);
     m->group = group;
@@ -227,31 +232,22 @@ void mirrors_forget_site(struct site *site)
 
 static struct mirror *mirror_create(struct global *g, struct str origin, struct str incident)
 {
-    struct mirror *m = xcalloc(1, sizeof(*m));
-    char text[MIRROR_KEY_SIZE];
-    struct str key = make_key(text, sizeof(text), origin, incident);
+    size_t key_size = origin.n + 1 + incident.n + 1;
+    struct mirror *m = xcalloc(1, sizeof(*m) + key_size);
+    struct str key = make_key((char *)(m + 1), key_size, origin, incident);
 
-    m->key = xstrndup(key.p, key.n);
-    m->key_n = key.n;
-    m->origin = (struct str){.p = m->key, .n = origin.n};
-    m->incident = (struct str){.p = m->key + origin.n + 1, .n = incident.n};
+    m->origin = str_sub(key, 0, origin.n);
+    m->incident = str_sub(key, origin.n + 1, key.n);
     m->kind = mirror_kind_of(g, incident);
     m->own = str_eq_c(origin, node_name(g));
     if (m->own)
         link_own(node_modules(g)->mirrors, m);
     else
         link_other(node_modules(g)->mirrors, m);
-    HASH_ADD_KEYPTR(hh, node_modules(g)->mirrors->by_key, m->key, m->key_n, m);
+    HASH_ADD_KEYPTR(hh, node_modules(g)->mirrors->by_key, key.p, key.n, m);
     node_modules(g)->mirrors->n++;
     node_modules(g)->mirrors->others_n += !m->own;
     return m;
-}
-
-static void set_body(struct mirror *m, struct str body)
-{
-    free(m->text);
-    m->text = xstrndup(body.p, body.n);
-    m->body = (struct str){.p = m->text, .n = body.n};
 }
 
 /* Sets the sites that receive the mirror. If `n` is 0, all sites receive it. */
@@ -311,7 +307,7 @@ static void mirror_put(const struct mirror *m, struct out *out)
         json_close_array(&w);
     }
     json_close_object(&w);
-    out_put(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n}, buf_str(&b));
+    out_put(out, GLOBAL_ROW_MIRROR, key_of(m), buf_str(&b));
 }
 
 static bool restore_sites(struct global *g, struct mirror *m, const struct json_view *o)
@@ -348,7 +344,7 @@ static bool restore(struct global *g, const struct json_view *o)
     m = mirror_create(g, w.origin, w.incident);
     m->epoch = w.epoch;
     m->ver = w.ver;
-    set_body(m, w.body);
+    mirror_set_body(m, w.body);
     memcpy(m->mac, w.mac.p, MIRROR_MAC_HEX);
     return !m->own || restore_sites(g, m, o);
 }
@@ -400,11 +396,11 @@ void mirror_publish_to_sites(struct global *g, struct str incident, struct site 
     struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
 
     assert(incident.n > 0 && incident.n <= MIRROR_INCIDENT_MAX && body.n <= MIRROR_BODY_MAX);
-    if (m != NULL && str_eq(m->body, body) && same_sites(m, sites, sites_n))
+    if (m != NULL && mirror_body_equals(m, body) && same_sites(m, sites, sites_n))
         return;
     if (m == NULL)
         m = mirror_create(g, str_from(node_name(g)), incident);
-    set_body(m, body);
+    mirror_set_body(m, body);
     set_sites(node_modules(g)->mirrors, m, sites, sites_n);
     issue_version(g, m, out);
     node_modules(g)->mirrors->counters_changed = true;
@@ -461,7 +457,7 @@ bool mirror_confirmed_by_group(const struct global *g, struct str incident, cons
 
 void mirror_drop(struct global *g, struct mirror *m, struct out *out)
 {
-    out_delete(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n});
+    out_delete(out, GLOBAL_ROW_MIRROR, key_of(m));
     if (m->own)
         unlink_own(node_modules(g)->mirrors, m);
     else
@@ -576,7 +572,8 @@ static void sort_own(struct mirrors *t)
 
 static bool has_valid_mac(const struct global *g, const struct mirror *m)
 {
-    struct mirror_wire w = mirror_wire_of(m);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct mirror_wire w = mirror_wire_of(m, a);
 
     return mirror_authentic(g, &w);
 }
@@ -668,7 +665,7 @@ static bool is_old(const struct mirror *m, const struct mirror_wire *w)
 {
     if (m == NULL || w->epoch != m->epoch)
         return m != NULL && w->epoch < m->epoch && !m->own;
-    /* The parts for different sites add up. */
+    /* The parts for different sites add up. An abridged body is never compressed. */
     if (w->ver == m->ver && mirror_is_partial(m->body))
         return str_eq(m->body, w->body);
     /* The full form of a version replaces its abridged form. */
@@ -710,14 +707,14 @@ static enum mirror_receive_result receive(struct global *g, const struct mirror_
         m = mirror_create(g, w->origin, w->incident);
     unlink_other(node_modules(g)->mirrors, m);
     link_other(node_modules(g)->mirrors, m);
-    if (m->body.n > 0 && w->epoch > m->epoch && m->kind->on_reset != NULL)
+    if (mirror_body_size(m) > 0 && w->epoch > m->epoch && m->kind->on_reset != NULL)
         m->kind->on_reset(g, m, w->body, out);
     m->epoch = w->epoch;
     m->ver = w->ver;
-    set_body(m, w->body);
+    mirror_set_body(m, w->body);
     memcpy(m->mac, w->mac.p, MIRROR_MAC_HEX);
     mirror_put(m, out);
-    mirror_dispatch(g, m->origin, m->incident, m->body, out);
+    mirror_dispatch(g, m->origin, m->incident, w->body, out);
     return MIRROR_NEW;
 }
 

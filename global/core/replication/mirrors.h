@@ -39,9 +39,9 @@ struct stream;
 
 /* The mirrors that other nodes have published under the same name. */
 struct mirror_group {
-    char incident[MIRROR_INCIDENT_MAX];
     TAILQ_HEAD(, mirror) list; /* Ordered by when each mirror was last updated, oldest first. */
     UT_hash_handle hh;
+    char incident[];
 };
 
 /* Links one of this node's mirrors into the list of a site that receives it. */
@@ -57,12 +57,13 @@ struct abridged_mirror { /* See abridged_mirrors.h. */
 };
 
 struct mirror {
-    char *key; /* The origin and the incident, separated by a newline. */
-    size_t key_n;
-    struct str origin, incident; /* Both point into `key`. */
+    /* Both point into the key, which follows the structure and has a newline between them. */
+    struct str origin, incident;
     const struct mirror_kind *kind;
     uint64_t epoch, ver;
-    struct str body; /* Points into `text`. */
+    /* Points into `text`, or is empty if that is compressed. Use mirror_body for a mirror that may
+     * be an incident's. */
+    struct str body;
     char *text;
     char mac[MIRROR_MAC_HEX + 1];
     bool own;
@@ -84,6 +85,7 @@ struct mirror {
     /* True if this node's own mirror must not be sent yet, because its latest version is not
      * committed. */
     bool pending;
+    uint16_t compressed_n, uncompressed_n; /* `compressed_n` is 0 if `text` is not compressed. */
     /* The number of edges that were sent this version in full, and its cached abridged form. */
     uint8_t full_copies;
     struct abridged_mirror *abridged;

@@ -16,6 +16,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
+#include "global/core/replication/mirror_body.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"

@@ -23,7 +23,7 @@ static void relay_without_facts(struct world *from, struct world *to, const char
     static uint64_t version;
     struct json_object *o = NULL;
 
-    assert_int_equal(json_parse_object(mirror_of(from)->body, &o, NULL), 0);
+    assert_int_equal(json_parse_object(mirror_body(mirror_of(from), from->arena), &o, NULL), 0);
     drop_facts(o);
     JSON_EACH (json_object_object_get(o, "acks"), it)
         drop_facts(it.o);

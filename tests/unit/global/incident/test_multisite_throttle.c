@@ -112,7 +112,7 @@ static void a_resolve_is_not_throttled(void **state)
     setup(&w, SITES);
     for (size_t site = 0; site < SITES; site++)
         SEND_ALERT(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
-    assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"resolved\"")));
+    assert_true(str_contains(mirror_body(own_mirror(&w), w.arena), STR("\"state\":\"resolved\"")));
     world_clear(&w);
 }
 

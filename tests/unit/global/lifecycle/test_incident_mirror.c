@@ -790,8 +790,7 @@ static void a_recovered_incident_replicates_the_end_time_of_its_alerts(void **st
     relay_mirror(&p.b, own_mirror(&p.a));
     advance(&p.b, MS_PER_H);
     assert_true(newest(&p.b)->recovered);
-    assert_non_null(
-        memmem(own_mirror(&p.b)->body.p, own_mirror(&p.b)->body.n, field, strlen(field)));
+    assert_non_null(strstr(mirror_body(own_mirror(&p.b), p.b.arena).p, field));
     pair_clear(&p);
 }
 

@@ -45,7 +45,7 @@ static const char full[] =
     "\"severity_paged\":0,\"sites_paged\":0,\"told\":false}"
 
 /* The expected mirror of the incident in `full`. */
-static const char mirror_body[] =
+static const char expected_mirror[] =
     "{\"dedup_key\":\"" SECRET
     "\",\"generation\":2,\"gaps\":1,\"run_gaps\":1,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"opened_at_ms\":1699999000000,\"state\":\"resolved\","
@@ -188,8 +188,9 @@ static void rows_are_written_as_they_were_read(void **state)
                    arena_fmt(w.arena, "{\"gaps\":1,\"run_gaps\":1,%s", full + 1).p);
     /* This incident has no state to replicate yet. */
     assert_null(mirror_find(global_of_world(&w), STR("g1"), str_from(one)));
-    assert_same_object(mirror_find(global_of_world(&w), STR("g1"), str_from(two))->body,
-                       mirror_body);
+    assert_same_object(
+        mirror_body(mirror_find(global_of_world(&w), STR("g1"), str_from(two)), w.arena),
+        expected_mirror);
     world_clear(&w);
 }
 
@@ -203,7 +204,7 @@ static void a_mirror_is_merged_into_the_incident_row(void **state)
     (void)state;
     world_init_config(&w, "g2", TWO_NODE_CONFIG);
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, id), MINIMAL_ROW("2"));
-    relay_mirror_body(&w, "g1", 1, id, mirror_body);
+    relay_mirror_body(&w, "g1", 1, id, expected_mirror);
     o = rewrite_rows(&w);
     assert_written(&o, GLOBAL_ROW_INCIDENT, id, merged_row);
     world_clear(&w);

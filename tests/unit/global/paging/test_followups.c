@@ -506,7 +506,7 @@ static char *copy_own_mirror(struct world *w, char ret_id[INCIDENT_ID_N + 1])
     const struct mirror *m = mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w)));
 
     memcpy(ret_id, newest(w)->id, INCIDENT_ID_N + 1);
-    return xstrndup(m->body.p, m->body.n);
+    return xstrdup(mirror_body(m, w->arena).p);
 }
 
 /* Restarts the node with an empty database, and has an edge send the saved mirror `body` back to

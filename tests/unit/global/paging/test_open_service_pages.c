@@ -212,7 +212,8 @@ static void follow_ups_go_to_the_address_of_their_page(void **state)
 
 static const char *mirror_of(struct world *w)
 {
-    return mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w)))->body.p;
+    return mirror_body(mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w))), w->arena)
+        .p;
 }
 
 static void the_address_is_replicated_but_hidden_from_edges(void **state)
