@@ -5,6 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/tombstone.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -270,6 +271,35 @@ static bool forget_incidents(struct global *g, size_t limit, struct out *out)
     return true;
 }
 
+static bool is_past_retention(const struct global *g, const struct member *m)
+{
+    if (node_now(g).wall_ms - m->changed_wall_ms <= node_config(g)->retention_ms)
+        return false;
+    return !member_is_firing_elsewhere(m) && !member_is_in_gap(g, m->incident, m);
+}
+
+/* Deletes the resolved members of firing incidents when their retention ends, because an incident
+ * can stay open indefinitely. Returns false if it stopped at the batch limit. */
+static bool forget_old_members(struct global *g, struct out *out)
+{
+    size_t done = 0;
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        struct member *m, *next;
+
+        if (!has_firing(i))
+            continue;
+        TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+            if (!is_past_retention(g, m))
+                continue;
+            incident_drop_member(g, m, out);
+            if (++done == PURGE_MEMBERS_BATCH)
+                return false;
+        }
+    }
+    return true;
+}
+
 /* Evicts resolved incidents when the table is over its limit. A search may scan all incidents, so
  * it must not run for every new incident. It therefore frees 1/64 of the table at a time, and if
  * that fails, it waits until the table has grown by that much. */
@@ -295,7 +325,8 @@ int64_t incidents_purge(struct global *g, struct out *out)
     if (node_now(g).mono_ms < t->purge_mono_ms)
         return t->purge_mono_ms;
     t->retry_above_n = 0;
-    if (!forget_incidents(g, node_context(g)->limits.incidents_max, out))
+    if (!forget_incidents(g, node_context(g)->limits.incidents_max, out) ||
+        !forget_old_members(g, out))
         return t->purge_mono_ms = node_now(g).mono_ms + MS_PER_S;
     t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
     incidents_purge_by(g, mirror_kinds_expire(g, out));

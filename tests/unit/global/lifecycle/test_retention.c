@@ -1,4 +1,4 @@
-/* Tests the effective retention when the number of incidents reaches its limit. */
+/* Tests that what a node keeps about the past stays bounded. */
 #include "tests/unit/global/incident_world.h"
 
 #define INCIDENTS 20
@@ -74,11 +74,120 @@ static void the_warning_is_logged_once_an_hour(void **state)
     world_clear(&w);
 }
 
+static void send_pod(struct world *w, uint64_t *seq, uint64_t fp, bool resolves)
+{
+    uint64_t episode = ++*seq;
+
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = episode, .episode = episode, .fp = fp,
+               .starts_ms = w->now.wall_ms);
+    if (resolves)
+        SEND_ALERT(w, fra_e1, UUID_A, .seq = ++*seq, .episode = episode, .fp = fp,
+                   .state = "resolved");
+}
+
+static const struct mirror *mirror_of(struct world *w, const struct incident *i)
+{
+    return mirror_find(global_of_world(w), STR("g1"), incident_id(i));
+}
+
+static void resolved_alerts_leave_an_open_incident_after_the_retention(void **state)
+{
+    enum { PODS = 1100 }; /* More than one batch. */
+    struct incident *i;
+    uint64_t seq = 0;
+    struct world w;
+    size_t pages;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG "retention: 1h\n");
+    grant(&w, fra_e1, UUID_A);
+    for (uint64_t fp = 1; fp <= PODS; fp++)
+        send_pod(&w, &seq, fp, fp > 1);
+    deliver_all(&w);
+    i = newest(&w);
+    advance_with_duty(&w, fra_e1, UUID_A, 55 * MS_PER_MIN);
+    (void)incident_request(&w, i, "ack", "");
+    assert_int_equal(i->members_n, PODS);
+    send_pod(&w, &seq, PODS + 1, true);
+    pages = i->messages.n;
+    advance_with_duty(&w, fra_e1, UUID_A, 16 * MS_PER_MIN);
+    assert_int_equal(i->members_n, 2);
+    assert_true(incident_acked(i));
+    assert_int_equal(i->messages.n, pages);
+    world_restart(&w);
+    assert_int_equal(member_count(global_of_world(&w)), 2);
+    world_clear(&w);
+}
+
+static void repeated_acks_keep_the_mirror_small(void **state)
+{
+    enum { ALERTS = 50, ACKS = 30 };
+    uint64_t seq = 0;
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    for (uint64_t fp = 1; fp < ALERTS + ACKS; fp++) {
+        send_pod(&w, &seq, fp, false);
+        if (fp >= ALERTS)
+            (void)incident_request(&w, newest(&w), "ack", "");
+    }
+    assert_int_equal(newest(&w)->acks.n, ACKS);
+    assert_contains(mirror_of(&w, newest(&w))->body.p, "\"log\":");
+    assert_in_range(mirror_of(&w, newest(&w))->body.n, 1, MIRROR_BODY_MAX / 4);
+    world_restart(&w);
+    assert_true(incident_acked(newest(&w)));
+    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    send_pod(&w, &seq, ALERTS + ACKS, false);
+    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    world_clear(&w);
+}
+
+/* This fails if the dictionary in mirror_body.c no longer resembles a mirror. */
+static void the_mirror_of_a_resolved_incident_takes_half_its_size(void **state)
+{
+    const struct mirror *m;
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&w);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    world_restart(&w);
+    m = mirror_of(&w, newest(&w));
+    assert_in_range(m->compressed_n, 1, mirror_body_size(m) / 2);
+    assert_contains(mirror_body(m, w.arena).p, newest(&w)->dedup_key);
+    world_clear(&w);
+}
+
+static void edges_share_the_strings_of_an_alert_while_they_agree(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    assert_ptr_equal(world_member(&w, UUID_A, 1)->texts, world_member(&w, UUID_B, 1)->texts);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1b9c");
+    assert_str_eq(world_member(&w, UUID_A, 1)->s.suppressed, "silence:1b9c");
+    assert_str_eq(world_member(&w, UUID_B, 1)->s.suppressed, "");
+    assert_str_eq(member_site(world_member(&w, UUID_B, 1)), "fra1");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_retention_metric_reflects_evictions),
         cmocka_unit_test(the_warning_is_logged_once_an_hour),
+        cmocka_unit_test(resolved_alerts_leave_an_open_incident_after_the_retention),
+        cmocka_unit_test(repeated_acks_keep_the_mirror_small),
+        cmocka_unit_test(the_mirror_of_a_resolved_incident_takes_half_its_size),
+        cmocka_unit_test(edges_share_the_strings_of_an_alert_while_they_agree),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
