@@ -39,7 +39,7 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     hashes.of[CONFIG_PART_LOGINS] = (uint32_t)out_logins(out)->hash;
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
-             kv_bool("settled", uplink_settled(u, now)),
+             kv_bool("settled", uplink_settled(u, now)), KV("up_ms", now.mono_ms - u->started_ms),
              KV("firing", spool_stats(u->spool).firing));
     capabilities_write(&w, CAN_SNOOZE | CAN_PROBE | CAN_MESSAGE_LINKS |
                                (u->duty.fast.enabled ? CAN_SHORT_LEASE : 0));

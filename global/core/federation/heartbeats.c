@@ -30,6 +30,7 @@ struct heartbeat {
     /* Both are 0 if the edge runs an older version that does not report its clock. */
     int64_t wall_ms, corrected_ms;
     bool settled, failover, standby;
+    int64_t up_ms; /* -1 if the edge does not report it. */
     unsigned capabilities;
     struct str boot, holder, granter, config, standby_url;
     struct {
@@ -89,6 +90,7 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                           struct err *err)
 {
     *h = (struct heartbeat){.boot = STR_EMPTY,
+                            .up_ms = -1,
                             .holder = STR_EMPTY,
                             .granter = STR_EMPTY,
                             .standby = true, /* An older edge may have standby steps. */
@@ -99,7 +101,8 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
                  INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
                  INTO("config", &h->config), INTO("failover", &h->failover),
-                 INTO("standby", &h->standby), INTO("standby_url", &h->standby_url)) < 0 ||
+                 INTO("standby", &h->standby), INTO("standby_url", &h->standby_url),
+                 INTO("up_ms", &h->up_ms)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
@@ -201,6 +204,8 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
         if (h.epoch >= s->at.epoch) {
             bool moved = replaces_other_holder(g, s, &h), had_duty = s->site->duty;
 
+            if (s->boot[0] == '\0') /* This is the first heartbeat since the node started. */
+                reports_note_uptime(g, s, h.up_ms, out);
             apply_heartbeat(g, s, &h);
             if (stream_set_standby(s, h.standby, h.standby_url) ||
                 s->capabilities != h.capabilities) {

@@ -250,6 +250,8 @@ static bool site_has_live_stream(const struct site *site)
 
 void site_start(struct global *g, struct site *site)
 {
+    site->was_long_unheard =
+        node_now(g).wall_ms - site->last_heard_wall_ms > SITE_ROW_EVERY_MS + silent_after_ms(g);
     site->silent = !site_has_live_stream(site);
     node_modules(g)->streams->silent_sites += site->silent;
     site->since_wall_ms = site->silent ? site->last_heard_wall_ms : node_now(g).wall_ms;

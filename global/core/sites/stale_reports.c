@@ -30,6 +30,7 @@ static bool is_overridden(const struct member *m)
     const struct stream *s = m->stream;
     bool missed_it = s->catch_up_until_mono_ms != 0 && m->end_learned_wall_ms < s->returned_wall_ms;
 
+    missed_it |= s->reconnected_mono_ms != 0 && m->ended_elsewhere_wall_ms < s->restarted_wall_ms;
     return m->ended_elsewhere_wall_ms > 0 && (!stream_connected(s) || m->s.is_copy || missed_it);
 }
 
@@ -224,6 +225,15 @@ void reports_review_stream(struct global *g, struct stream *s, struct out *out)
         if (m->s.firing)
             review(g, m, out);
     }
+}
+
+void reports_note_uptime(struct global *g, struct stream *s, int64_t up_ms, struct out *out)
+{
+    if (!s->site->was_long_unheard || up_ms < 0 || up_ms >= MEMBER_CATCH_UP_MS)
+        return;
+    s->restarted_wall_ms = node_now(g).wall_ms - up_ms;
+    s->reconnected_mono_ms = node_now(g).mono_ms;
+    reports_review_stream(g, s, out);
 }
 
 void members_review_site(struct global *g, struct site *site, struct out *out)

@@ -36,6 +36,9 @@ void reports_compare(struct global *g, const struct member *m, const struct memb
 void report_ended_elsewhere(struct global *g, struct member *m, int64_t wall_ms, struct out *out);
 /* Returns when an inhibition ends that depends on the stream, or TIME_NEVER if it is connected. */
 int64_t reports_inhibit_until_mono(const struct global *g, const struct stream *s);
+/* M10: a node that was away cannot have seen an edge disconnect. If the edge has only just started,
+ * it therefore counts as returning. `up_ms` is negative if the uptime is unknown. */
+void reports_note_uptime(struct global *g, struct stream *s, int64_t up_ms, struct out *out);
 void reports_review_stream(struct global *g, struct stream *s, struct out *out);
 /* Reviews the site's streams that are disconnected or have just caught up. Call it when the
  * state of one of its streams has changed. */

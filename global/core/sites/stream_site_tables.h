@@ -68,6 +68,7 @@ struct site {
     int64_t last_heard_mono_ms;
     /* Time of the site's last request, or 0 if there was none. Updated only occasionally. */
     int64_t last_heard_wall_ms;
+    bool was_long_unheard; /* At startup, this node had not heard from the site for silent_after. */
     int64_t outage_start_mono_ms; /* Start of the site's most recent outage. */
     /* End of the site's most recent outage, or 0 if there was none since the process started. */
     int64_t outage_end_mono_ms;
@@ -139,7 +140,8 @@ struct stream {
     struct heap_node contact_timer;
     /* Until when the edge may lack resolves that it has missed, or 0. */
     int64_t catch_up_until_mono_ms;
-    int64_t returned_wall_ms; /* When the edge's last disconnection ended, or 0. */
+    int64_t returned_wall_ms;  /* When the edge's last disconnection ended, or 0. */
+    int64_t restarted_wall_ms; /* When the edge started, if it returned with this node, or 0. */
     struct contact_alarm alarm;
     /* Node that pages for the stream's edge group while it is unreachable, or "" if it is
      * reachable. See paging/unreachable_sites.h. */

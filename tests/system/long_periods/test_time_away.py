@@ -312,9 +312,8 @@ def test_a_returning_node_revives_nothing(c: Installation, days: int) -> None:
     c.skip(0)  # The tombstones must survive a restart too.
     expect(c, applies=False)
 
-    # The edge returns last, because a resolve does not override the report of an edge that is already connected (R1).
-    for node in LEAVING:
-        c.switch_on(node)
+    for nodes in [[node] for node in LEAVING] if days == 1 else [LEAVING]:
+        c.switch_on(*nodes)
         c.synchronize()
         expect(c, applies=False)
     for node, name in zip(STAYING, ["ExpiredSilence", "ExpiredEdgeSilence"], strict=True):

@@ -119,8 +119,8 @@ static void run_with_both_edges(int minutes)
     }
 }
 
-static void report(struct peer edge, const char *uuid, uint64_t seq, const char *state,
-                   const char *reason, int64_t starts_ms)
+static void report_until(struct peer edge, const char *uuid, uint64_t seq, const char *state,
+                         const char *reason, int64_t starts_ms, int64_t ends_ms)
 {
     struct buf row CLEARED = BUF_EMPTY;
 
@@ -129,9 +129,15 @@ static void report(struct peer edge, const char *uuid, uint64_t seq, const char 
                 "\"state\":\"%s\",\"reason\":\"%s\",\"suppressed\":\"\",\"labels\":{\"alertname\":"
                 "\"A\",\"severity\":\"critical\",\"team\":\"plat\"},\"annotations\":{},"
                 "\"starts_at_ms\":%ld,\"first_seen_ms\":%ld,\"ends_at_ms\":%ld,\"transitions\":1}",
-                seq, state, reason, starts_ms, starts_ms, g1.now.wall_ms);
+                seq, state, reason, starts_ms, starts_ms, ends_ms);
     assert_answer(&g1, world_batch(&g1, edge, uuid, 1, "backlog", false, seq, seq, row.p, ""), 200,
                   "");
+}
+
+static void report(struct peer edge, const char *uuid, uint64_t seq, const char *state,
+                   const char *reason, int64_t starts_ms)
+{
+    report_until(edge, uuid, seq, state, reason, starts_ms, g1.now.wall_ms);
 }
 
 /* e2 misses a resolve, and returns after the incident was deleted. Returns the alert's start. */
@@ -167,6 +173,46 @@ static void an_alert_that_keeps_firing_at_a_returning_edge_pages(void **state UN
     assert_int_equal(pages_to(&g1, "http://pager/"), 2);
 }
 
+/* The node is off while e1 receives a resolve that e2 lacks. Returns the incident. */
+static const struct incident *return_after(int64_t away_ms, const char *uptime_of_e2)
+{
+    int64_t starts_ms = g1.now.wall_ms, back_ms;
+    const struct incident *i;
+
+    report(fra_e1, UUID_A, 1, "firing", "open", starts_ms);
+    report(fra_e2, UUID_B, 1, "firing", "open", starts_ms);
+    run_with_both_edges(1);
+    back_ms = g1.now.wall_ms + away_ms;
+    g1.now.wall_ms = back_ms;
+    world_restart(&g1);
+    i = newest(&g1);
+    (void)world_heartbeat(&g1, fra_e2, UUID_B, 1, uptime_of_e2);
+    report_until(fra_e1, UUID_A, 2, "resolved", "explicit", starts_ms, back_ms - away_ms);
+    (void)world_heartbeat(&g1, fra_e2, UUID_B, 1, uptime_of_e2);
+    return i;
+}
+
+static void an_edge_that_returns_with_the_node_has_time_to_catch_up(void **state UNUSED)
+{
+    const struct incident *i = return_after(7 * MS_PER_DAY, ",\"up_ms\":900");
+
+    run_with_both_edges(5);
+    assert_true(i->resolved);
+    assert_int_equal(pages_to(&g1, "http://pager/"), 1);
+    run_with_both_edges(2);
+    assert_int_equal(pages_to(&g1, "http://pager/"), 2);
+}
+
+static void a_returning_node_trusts_an_edge_that_kept_running(void **state UNUSED)
+{
+    assert_false(return_after(7 * MS_PER_DAY, ",\"up_ms\":900000")->resolved);
+}
+
+static void a_short_restart_of_both_overrides_no_report(void **state UNUSED)
+{
+    assert_false(return_after(10 * MS_PER_S, ",\"up_ms\":900")->resolved);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -178,6 +224,9 @@ int main(void)
         TEST(a_tombstone_resolves_a_manual_incident_for_90_days),
         TEST(an_outdated_alert_of_a_returning_edge_pages_no_one),
         TEST(an_alert_that_keeps_firing_at_a_returning_edge_pages),
+        TEST(an_edge_that_returns_with_the_node_has_time_to_catch_up),
+        TEST(a_returning_node_trusts_an_edge_that_kept_running),
+        TEST(a_short_restart_of_both_overrides_no_report),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
