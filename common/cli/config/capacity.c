@@ -14,8 +14,6 @@
 #define EDGES_MAX 4096 /* Total over all sites. */
 /* Fraction of one core above which a daemon's engine thread responds late. */
 #define CPU_BUSY 0.5
-/* Fill level of a global node's alert table above which resolved alerts are evicted early. */
-#define MEMBERS_EVICTION_SHARE 0.75
 
 /* ---- Parsing the load ---- */
 
@@ -188,7 +186,7 @@ static void warn_about_limits(const struct capacity_load *l, const struct capaci
         cli_warn("the number of firing alerts is too high for the default limit; start the global "
                  "nodes with --alerts.max=%.0f",
                  n->members_max);
-    else if (l->begun > 0 && n->members > MEMBERS_EVICTION_SHARE * n->members_max)
+    else if (l->begun > 0 && n->members > CAPACITY_EVICTION_SHARE * n->members_max)
         cli_warn("global nodes keep at most %.0f alerts, so they delete resolved alerts before the "
                  "retention period ends",
                  n->members_max);

@@ -12,6 +12,9 @@
 #define CAPACITY_HISTORY_MAX (1024.0 * 1024 * 1024) /* Default of --history.max-bytes. */
 #define CAPACITY_MEMBERS_MAX 200000.0               /* Default of --alerts.max on a global node. */
 #define CAPACITY_INCIDENTS_MAX 100000.0
+#define CAPACITY_MIRRORS_MAX 100000.0 /* Of other nodes, with the default --alerts.max. */
+/* Fill level of a global node's alert table above which it evicts resolved alerts. */
+#define CAPACITY_EVICTION_SHARE 0.75
 
 struct capacity_load {
     double alerts;    /* Number of alerts firing at the same time in one site. */
@@ -49,6 +52,12 @@ struct capacity_costs {
     struct capacity_global_size_costs {
         double node, edge, alert, text, incident;
     } global_memory, global_store;
+    /* The costs of resolved alerts and incidents, which tests/bench/resolved checks. */
+    struct capacity_resolved_costs {
+        double alert, text;         /* Once for all edges of a site. */
+        double report, report_text; /* For each edge. */
+        double incident, mirror; /* `mirror` is the cost of another node's copy of an incident. */
+    } resolved_memory, resolved_store;
     struct capacity_global_work_costs {
         /* `edge` is the cost per connected edge per second. */
         double second, edge, report, batch, incident;

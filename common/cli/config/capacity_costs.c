@@ -2,6 +2,8 @@
 #include "common/cli/config/capacity.h"
 
 const struct capacity_costs capacity_costs = {
+    .resolved_memory = {.alert = 700, .text = 1, .report = 800, .incident = 4900, .mirror = 900},
+    .resolved_store = {.report = 900, .report_text = 1.2, .incident = 3300, .mirror = 1400},
     .edge_cpu =
         {
             .batch = 1010,

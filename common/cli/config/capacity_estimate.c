@@ -97,6 +97,32 @@ static double global_size(const struct capacity_load *l, const struct capacity_g
            incidents * c->incident;
 }
 
+/* What a global node keeps of resolved alerts and incidents. */
+struct resolved_counts {
+    double reports, incidents, mirrors;
+};
+
+static struct resolved_counts count_resolved(const struct capacity_load *l,
+                                             const struct capacity_needs *n, double incidents)
+{
+    double mirrors_max = CAPACITY_MIRRORS_MAX + n->members_max - CAPACITY_MEMBERS_MAX;
+    double reports = fmin(n->members, n->members_max * CAPACITY_EVICTION_SHARE),
+           peers = l->globals - 1;
+
+    return (struct resolved_counts){
+        .reports = fmax(reports - l->critical * l->sites * l->edges, 0),
+        .incidents = fmax(incidents - l->incidents, 0),
+        .mirrors = fmax(fmin(incidents * peers, mirrors_max) - l->incidents * peers, 0)};
+}
+
+static double resolved_size(const struct capacity_load *l, const struct capacity_resolved_costs *c,
+                            struct resolved_counts kept)
+{
+    return kept.reports / l->edges * (c->alert + l->text_bytes * c->text) +
+           kept.reports * (c->report + l->text_bytes * c->report_text) +
+           kept.incidents * c->incident + kept.mirrors * c->mirror;
+}
+
 static double global_work(const struct capacity_load *l, const struct capacity_global_work_costs *c,
                           double reports, double incidents)
 {
@@ -127,7 +153,8 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
     /* Critical alerts that start per hour, and during the partition. */
     double begun = l->begun * l->critical / l->alerts, cut = begun * l->cut_h;
     double reports = 2 * begun, waited = cut + fmin(cut, l->critical);
-    double kept, incidents;
+    double firing = l->critical * l->sites * l->edges, incidents;
+    struct resolved_counts kept;
     struct capacity_needs n = {.messages_hour = messages_hour(l)};
 
     n.spool_rows = l->critical + cut;
@@ -141,15 +168,16 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
     /* Every edge reports all critical alerts of its site. Resolved alerts are kept as long as their
      * incident. */
     n.members = (l->critical + begun * l->retention_h) * l->sites * l->edges;
-    n.members_max =
-        fmax(ceil(l->critical * l->sites * l->edges / FIRING_SHARE), CAPACITY_MEMBERS_MAX);
-    kept = fmin(n.members, n.members_max);
+    n.members_max = fmax(ceil(firing / FIRING_SHARE), CAPACITY_MEMBERS_MAX);
     incidents = fmin(l->incidents + begun * l->retention_h * each, CAPACITY_INCIDENTS_MAX);
     n.retention_h = l->retention_h;
     if (incidents == CAPACITY_INCIDENTS_MAX && begun * each > 0)
         n.retention_h = fmax(incidents - l->incidents, 0) / (begun * each);
-    n.global.memory = global_size(l, &c->global_memory, kept, incidents);
-    n.global.store = global_size(l, &c->global_store, kept, incidents);
+    kept = count_resolved(l, &n, incidents);
+    n.global.memory = global_size(l, &c->global_memory, firing, l->incidents) +
+                      resolved_size(l, &c->resolved_memory, kept);
+    n.global.store = global_size(l, &c->global_store, firing, l->incidents) +
+                     resolved_size(l, &c->resolved_store, kept);
     n.global.cpu = global_work(l, &c->global_cpu, reports, reports * each) / HOUR_S / US;
     n.global.history_hour = global_work(l, &c->global_history, reports, reports * each);
     set_history_size(&n.global, l->retention_h);

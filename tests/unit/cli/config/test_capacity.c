@@ -138,9 +138,14 @@ static void each_unit_cost_is_multiplied_by_its_count(void **state)
 
     /* A global node stores the firing alerts and 100 hours of resolved ones, once for each of the 6
      * edges (3 sites with 2 edges each). */
-    assert_near(COUNT(global.memory, .global_memory.alert = 1), (50 + 1000) * 6);
+    assert_near(COUNT(global.memory, .global_memory.alert = 1), 50 * 6);
+    assert_near(COUNT(global.memory, .resolved_memory.report = 1), 1000 * 6);
+    assert_near(COUNT(global.memory, .resolved_memory.text = 1), 1000 * 3 * 300);
+    assert_near(COUNT(global.store, .resolved_store.report_text = 1), 1000 * 6 * 300);
     assert_near(COUNT(global.memory, .global_memory.edge = 1), 6);
-    assert_near(COUNT(global.store, .global_store.incident = 1), 20 + 1000 * INCIDENTS_PER_ALERT);
+    assert_near(COUNT(global.store, .global_store.incident = 1), 20);
+    assert_near(COUNT(global.store, .resolved_store.incident = 1), 1000 * INCIDENTS_PER_ALERT);
+    assert_near(COUNT(global.store, .resolved_store.mirror = 1), 1000 * INCIDENTS_PER_ALERT * 3);
     assert_near(COUNT(global.cpu, .global_cpu.second = 1e6), 1);
     assert_near(COUNT(global.cpu, .global_cpu.edge = 1e6), 6);
     assert_near(COUNT(global.cpu, .global_cpu.report = 3600e6), 20 * 6);
@@ -212,8 +217,10 @@ static void estimates_are_capped_at_the_storage_limits(void **state)
 
     (void)state;
     huge.begun = 1e8;
-    capacity_estimate(&huge, &(const struct capacity_costs){.global_memory.alert = 1}, &n);
-    assert_near(n.global.memory, CAPACITY_MEMBERS_MAX);
+    capacity_estimate(&huge, &(const struct capacity_costs){.resolved_memory.report = 1}, &n);
+    assert_near(n.global.memory, CAPACITY_MEMBERS_MAX * 3 / 4 - 50 * 6);
+    capacity_estimate(&huge, &(const struct capacity_costs){.resolved_memory.mirror = 1}, &n);
+    assert_near(n.global.memory, CAPACITY_MIRRORS_MAX - 20 * 3);
     assert_true(n.members > CAPACITY_MEMBERS_MAX);
     capacity_estimate(&huge, &(const struct capacity_costs){.edge_history.change = 1000}, &n);
     assert_near(n.edge.history, CAPACITY_HISTORY_MAX);
