@@ -84,7 +84,7 @@ CHANGES = {
     "schedules.0.layers.0.users": ["alice", "bob", "carol", "alice", "bob", "bob"], "schedules.0.layers.0.start": "2029-12-17 09:00",
     "schedules.0.layers.0.end": "2035-01-01 09:00", "schedules.0.layers.0.every": "1mo", "schedules.1.layers.0.time_intervals": WEEKEND,
     "schedules.1.layers.0.advance": "when_active", "schedules.0.layers.0.joins": {"bob": "2035-01-01"},
-    "schedules.0.layers.0.leaves": {"bob": "2035-01-01"}, "shift_notices": {"handover": True},
+    "schedules.0.layers.0.leaves": {"bob": "2035-01-01"}, "shift_notices": {"handover": True}, "schedules.0.announce": "unused",
     "escalation_policies.0.steps.0.delay": "11m", "escalation_policies.0.steps.1.notify": [{"user": "bob"}],
     "escalation_policies.1.steps": [{"wait": True}, {"notify": [{"role": "primary"}]}],
     "escalation_policies.0.repeat": 3, "escalation_policies.0.ack_timeout": "1h", "escalation_policies.1.on_exhausted": "stop",

@@ -263,6 +263,8 @@ static void describe_schedule(struct builder *b, const struct schedule *s)
     show(b, "time_zone", s->time_zone);
     for (size_t i = 0; i < s->layers_n; i++)
         describe_layer(b, &s->layers[i], i);
+    if (s->announce != NULL)
+        show(b, "announce", s->announce->name);
     hide_intervals(b, "intended_gaps", &s->intended_gaps);
 }
 

@@ -109,6 +109,7 @@ struct schedule {
     struct str written_layers;           /* As JSON. */
     const struct config_file *file;      /* NULL for global.yml. */
     struct named_interval intended_gaps; /* Times at which a gap is not reported. */
+    const struct receiver *announce;     /* Is notified of shift changes. May be NULL. */
     struct str calendar; /* Arbitrary string from which the secret calendar URL is derived. */
     int line;
 };

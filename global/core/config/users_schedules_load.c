@@ -1,6 +1,7 @@
 /* Parses and validates the `users` and `schedules` sections of global.yml. */
 #include "common/base/text/typo.h"
 #include "common/base/utf8.h"
+#include "common/core/integrations/integration.h"
 #include "global/core/config/sections.h"
 
 #include <errno.h>
@@ -203,6 +204,10 @@ static const struct config_field schedule_fields[] = {
              "Rotations that make up the schedule. If several layers are active at the same time, "
              "the last one in the list that has someone on call takes precedence.",
              .required = true, .min = 1, .max = SCHEDULE_LAYERS_MAX, .section = &layer_section),
+    KEY(announce, CUSTOM,
+        "Receiver that is notified when the people on call change, such as the team's chat "
+        "channel.",
+        .type = "receiver name", .parse = parse_receiver),
     KEY(intended_gaps, CUSTOM,
         "Times at which the schedule is expected to have no one on call. Gaps at these times are "
         "not reported, unless they leave the root team's policy with no one to page. Use `[{}]` "
@@ -256,6 +261,20 @@ static void check_layer_intervals(struct global_loader *l, const struct schedule
     }
 }
 
+static void check_announce(struct global_loader *l, const struct schedule *s)
+{
+    for (size_t i = 0; s->announce != NULL && i < s->announce->n; i++) {
+        if (!s->announce->v[i].is_call && !s->announce->v[i].integration->keeps_pages)
+            continue;
+        config_error(&l->base, s->line,
+                     "schedule \"" STR_FMT "\": receiver \"" STR_FMT
+                     "\" cannot announce shifts because it makes calls or opens incidents; use a "
+                     "chat, email or webhook receiver",
+                     STR_ARG(s->name), STR_ARG(s->announce->name));
+        return;
+    }
+}
+
 static void check_schedule(struct global_loader *l, const struct schedule *s)
 {
     if (s->name.n == 0 || !global_name_check(l, s->line, "schedule", s->name))
@@ -267,6 +286,7 @@ static void check_schedule(struct global_loader *l, const struct schedule *s)
     for (size_t i = 0; i < s->layers_n; i++)
         check_layer_intervals(l, s, &s->layers[i]);
     check_intervals(l, s, &s->intended_gaps);
+    check_announce(l, s);
 }
 
 void people_check(struct global_loader *l)

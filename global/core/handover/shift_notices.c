@@ -6,6 +6,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/handover/open_incidents.h"
+#include "global/core/handover/shift_announcements.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/oncall/overrides.h"
@@ -39,6 +40,7 @@ struct watch { /* The state of one schedule. */
     struct progress done;
     bool observed;             /* False until `on_call` is set. */
     struct people_set on_call; /* The people on call at done.checked_wall_ms. */
+    uint64_t on_call_hash;     /* Also covers the users that a reload has removed since. */
 };
 
 struct shift_notices {
@@ -50,6 +52,7 @@ struct shift_notices {
     struct progress latest; /* The furthest progress of any watch. */
     bool restored;          /* `latest` comes from the database and has not been used yet. */
     bool recheck;
+    struct shift_announcements announcements;
     bool overdue; /* The latest check was too late, and a warning has been logged. */
     uint64_t reminders, handovers, overdue_checks;
 };
@@ -81,12 +84,14 @@ struct shift_notices *shift_notices_new(void)
     struct shift_notices *t = xcalloc(1, sizeof(*t));
 
     heap_init(&t->due);
+    t->recheck = true;
     return t;
 }
 
 void shift_notices_free(struct global *g)
 {
     stop_watching(node_modules(g)->shift_notices);
+    shift_announcements_clear(&node_modules(g)->shift_notices->announcements);
     free(node_modules(g)->shift_notices);
 }
 
@@ -195,6 +200,28 @@ static void send_handovers(struct global *g, const struct batch *b, struct out *
     }
 }
 
+static void announce(const struct global *g, const struct schedule_view *v,
+                     const struct people_set *before, int64_t wall_ms)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct shift shift = schedule_view_at(v, wall_ms);
+    struct shift_change change = {v->schedule, *before, shift.people, STR_EMPTY};
+
+    for (int n = 0; n < END_LOOKUPS_MAX && shift.until_wall_ms < wall_ms + SHIFT_LOOKAHEAD_MS;
+         n++) {
+        int64_t end = shift.until_wall_ms;
+
+        shift = schedule_view_at(v, end);
+        if (people_set_equal(&shift.people, &change.after))
+            continue;
+        change.until = arena_fmt(
+            a, " until %s",
+            zone_format_readable(a, v->schedule->time_zone, end, &node_context(g)->zones).p);
+        break;
+    }
+    shift_announcements_add(g, &node_modules(g)->shift_notices->announcements, &change);
+}
+
 /* ---- checking one schedule ---- */
 
 /* Sends the reminders that are due. Returns the wall time at which the next one may be due. */
@@ -234,10 +261,17 @@ static int64_t check_handover(const struct global *g, struct watch *w,
     struct shift shift = schedule_view_at(v, at);
     struct people_set incoming;
 
-    if (!w->observed || w->due.at_ms < earliest)
+    if (!w->observed || w->due.at_ms < earliest) {
         w->on_call = schedule_view_at(v, max_i64(w->done.checked_wall_ms, earliest)).people;
+        w->on_call_hash = shift_people_hash(&w->on_call);
+    }
+    if (w->schedule->announce != NULL && w->on_call_hash != shift_people_hash(&shift.people)) {
+        b->must_store = true;
+        announce(g, v, &w->on_call, at);
+    }
     incoming = people_set_minus(&shift.people, &w->on_call);
     w->on_call = shift.people;
+    w->on_call_hash = shift_people_hash(&shift.people);
     w->observed = true;
     w->done.checked_wall_ms = at;
     if (incoming.n > 0 && node_config(g)->shift_notices.handover) {
@@ -291,6 +325,7 @@ static void inherit(const struct global *g, struct watch *w, const struct watch 
     w->due.at_ms = old->due.at_ms;
     w->done = old->done;
     w->observed = old->observed;
+    w->on_call_hash = old->on_call_hash;
     for (size_t i = 0; i < old->on_call.n; i++) {
         const struct person *p =
             global_config_find_user(node_config(g), old->on_call.v[i]->user.name);
@@ -378,19 +413,28 @@ static bool has_room(const struct global *g)
     return user_notices_pending(g) < USER_NOTICES_MAX / 2;
 }
 
-int64_t shift_notices_run(struct global *g, struct out *out)
+static bool has_notices(const struct global_config *c)
 {
-    const struct shift_notices_config *c = &node_config(g)->shift_notices;
+    for (size_t i = 0; i < c->schedules_n && !c->shift_notices.skips_announcements; i++) {
+        if (c->schedules[i].announce != NULL)
+            return true;
+    }
+    return c->shift_notices.reminder_ms > 0 || c->shift_notices.handover;
+}
+
+static int64_t check_schedules(struct global *g, struct out *out)
+{
     int64_t peers_known_mono_ms = node_context(g)->started_mono_ms + PEER_ALIVE_MS;
     struct shift_notices *t = node_modules(g)->shift_notices;
     struct now now = node_now(g);
     struct batch *b;
 
-    if (c->reminder_ms == 0 && !c->handover) {
+    if (t->recheck && !has_notices(node_config(g))) {
         stop_watching(t);
-        t->restored = false;
-        return TIME_NEVER;
+        t->restored = t->recheck = false;
     }
+    if (t->config == NULL && !t->recheck)
+        return TIME_NEVER;
     /* Until a node has heard from its peers, it would consider itself the sender of all notices. */
     if (node_config(g)->nodes_n > 1 && now.mono_ms < peers_known_mono_ms)
         return peers_known_mono_ms;
@@ -410,6 +454,16 @@ int64_t shift_notices_run(struct global *g, struct out *out)
     return now.mono_ms;
 }
 
+int64_t shift_notices_run(struct global *g, struct out *out)
+{
+    int64_t wake = check_schedules(g, out);
+
+    if (node_context(g)->stopping)
+        return wake;
+    return min_i64(wake,
+                   shift_announcements_run(g, &node_modules(g)->shift_notices->announcements, out));
+}
+
 void shift_notices_metrics(const struct global *g, struct metrics *m)
 {
     const struct shift_notices *t = node_modules(g)->shift_notices;
@@ -418,6 +472,9 @@ void shift_notices_metrics(const struct global *g, struct metrics *m)
                     "Total number of shift reminders that this node created.", t->reminders);
     metrics_counter(m, "tocsin_global_shift_handovers_total",
                     "Total number of handover summaries that this node created.", t->handovers);
+    metrics_counter(m, "tocsin_global_shift_announcements_total",
+                    "Total number of shift announcements that this node created.",
+                    t->announcements.created);
     metrics_counter(m, "tocsin_global_shift_notices_overdue_total",
                     "Total number of times that a schedule was checked too late to send its shift "
                     "notices.",

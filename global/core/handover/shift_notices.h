@@ -7,9 +7,11 @@
  * takes effect immediately. Every node checks every schedule, and one live node sends its notices
  * (user_notices.h).
  *
- * Nothing is replicated, and a notice is lost rather than repeated. A node stores the time of the
- * latest notice. After a restart, a single node sends the notices that it has just missed. A node
- * with peers does not, because a peer may have sent them. */
+ * The same comparison finds the changes for shift_announcements.h.
+ *
+ * A personal notice is not replicated, and is lost rather than repeated. A node stores the time of
+ * the latest notice. After a restart, a single node sends the notices that it has just missed. A
+ * node with peers does not, because a peer may have sent them. */
 #pragma once
 
 #include "common/core/engine/engine.h"

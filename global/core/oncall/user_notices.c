@@ -46,18 +46,24 @@ size_t user_notices_about(const struct global *g, struct str about)
 
 /* ---- choosing the sending node and the receiver ---- */
 
-bool user_notice_is_sender(const struct global *g, struct str subject)
+int user_notice_sender_rank(const struct global *g, struct str subject)
 {
     uint64_t own = rendezvous_weight(str_from(node_name(g)), subject);
+    int rank = 0;
 
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
         if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
             rendezvous_weight(name, subject) > own)
-            return false;
+            rank++;
     }
-    return true;
+    return rank;
+}
+
+bool user_notice_is_sender(const struct global *g, struct str subject)
+{
+    return user_notice_sender_rank(g, subject) == 0;
 }
 
 static bool keeps_open(const struct receiver *r)

@@ -65,6 +65,8 @@ void user_notices_start(struct global *g);
 /* Returns whether this node should send the notices about `subject`. If the nodes agree on which of
  * them are alive, only one returns true, so each notice is sent once. */
 bool user_notice_is_sender(const struct global *g, struct str subject);
+/* Returns the number of live nodes that are preferred to this node as the sender. */
+int user_notice_sender_rank(const struct global *g, struct str subject);
 /* Returns the number of messages that count toward USER_NOTICES_MAX. */
 size_t user_notices_pending(const struct global *g);
 /* Returns the number of pending messages about a subject. */

@@ -236,7 +236,7 @@ static void copy_config(struct global_config *to, const struct global_config *fr
     to->heartbeats = (struct monitor_rules){0};
     to->snitch = (struct snitch_config){0};
     to->pagerduty = (struct pagerduty_acks_config){0};
-    to->shift_notices = (struct shift_notices_config){0};
+    to->shift_notices = (struct shift_notices_config){.skips_announcements = true};
     /* An incident that can no longer reopen affects no page, so it would only use memory. */
     to->retention_ms = min_i64(from->retention_ms, 2 * from->reopen_window_ms + MS_PER_H);
 }

@@ -9,6 +9,7 @@
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
+#include "global/core/replication/shift_receipts.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -51,6 +52,7 @@ struct node_statuses {
     bool contact_changed;
     uint64_t streams_hash; /* The value in the last published status. */
     uint64_t contact_hash; /* Hash of the lists `lost` and `heard` at the last check. */
+    struct shift_receipts shift_receipts;
 };
 
 static struct node_statuses *state_of(const struct global *g)
@@ -89,6 +91,11 @@ static struct node_status *find_status(const struct global *g, struct str name)
 struct str node_status_name(const struct node_status *f)
 {
     return str_from(f->name);
+}
+
+struct shift_receipts *node_status_shift_receipts(const struct global *g)
+{
+    return &state_of(g)->shift_receipts;
 }
 
 /* ---- receiving statuses ---- */
@@ -142,6 +149,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
     if (f != NULL)
         parse_status(f, o);
     node_status_contact_changed(g);
+    shift_receipts_read(&state_of(g)->shift_receipts, o);
     node_events(g)->on_job_heartbeats(g, o);
     json_object_put(o);
     return MERGE_CHANGED;
@@ -232,6 +240,7 @@ static void add_body(struct buf *b, struct global *g)
                                CAN_LEAVE_SUPPRESSED | CAN_LINK_PAGE | CAN_ABRIDGED_MIRRORS |
                                CAN_MESSAGE_LINKS | CAN_PARTIAL_MIRRORS | CAN_EDITS);
     add_contact(&w, g);
+    shift_receipts_write(&state_of(g)->shift_receipts, node_now(g).wall_ms, &w);
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         if (s->duty && b->n + sizeof(s->name) + 8 < MIRROR_BODY_MAX)

@@ -19,6 +19,7 @@
 struct global;
 struct node_status;
 struct mirror_kind;
+struct shift_receipts;
 struct site;
 struct stream;
 
@@ -33,6 +34,9 @@ void node_status_changed(struct global *g);
 void node_status_took_over(struct global *g);
 /* Like node_status_changed, but does not wait for NODE_STATUS_INTERVAL_MS to pass. */
 void node_status_changed_urgently(struct global *g);
+
+/* Returns the receipts of all nodes, which this node publishes as part of its status. */
+struct shift_receipts *node_status_shift_receipts(const struct global *g);
 
 /* Raises the on_silent_node event, which opens an incident, when neither this node nor any edge has
  * had contact with another global node for silent_after. Only nodes that are configured and have

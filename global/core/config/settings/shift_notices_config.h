@@ -6,5 +6,6 @@
 struct shift_notices_config {
     int64_t reminder_ms; /* How long before a shift its reminder is sent, or 0 for no reminders. */
     bool handover;
+    bool skips_announcements; /* Set for a dry run. It is not a key of the section. */
 };
 extern const struct config_section shift_notices_section;

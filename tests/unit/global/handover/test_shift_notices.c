@@ -1,6 +1,7 @@
 /* Tests shift reminders and handover summaries. Tests start on Tuesday 2023-11-14 at 22:13:20 UTC,
  * during the second turn of a daily rotation that hands off at midnight. */
 #include "global/core/oncall/user_notices.h"
+#include "global/core/replication/shift_receipts.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define MIDNIGHT 1700006400000
@@ -384,6 +385,109 @@ static void more_notices_than_the_outbox_holds_are_all_sent(void **state)
     world_clear(&w);
 }
 
+#define ANNOUNCED(users) \
+    BASE "- {name: day, time_zone: UTC, announce: to-alice, layers: [" LAYER(users) "]}\n"
+#define ANNOUNCEMENT "Now on call for day: "
+
+static void each_change_is_announced_once(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", DAILY("ann, bob, cleo, cleo"));
+    reload(&w, ANNOUNCED("ann, bob, cleo, cleo"));
+    run_to(&w, -1);
+    assert_int_equal(w.sent.n, 0);
+    restart_at(&w, MS_PER_MIN);
+    assert_contains(last_to(&w, "http://alice/"), ANNOUNCEMENT "cleo until Fri 17 Nov 00:00 UTC");
+    assert_contains(last_to(&w, "http://alice/"), "Previously on call: bob.");
+    restart_at(&w, 2 * MS_PER_MIN);
+    reload(&w, ANNOUNCED("ann, bob, cleo, cleo"));
+    run_to(&w, MS_PER_DAY + MS_PER_H);
+    assert_int_equal(w.sent.n, 1);
+    override(&w, "{\"user\":\"ann\",\"for\":\"5m\"}");
+    run_to(&w, MS_PER_DAY + MS_PER_H + 6 * MS_PER_MIN);
+    assert_int_equal(sent(&w, "", ANNOUNCEMENT "ann until"), 1);
+    assert_int_equal(sent(&w, "", ANNOUNCEMENT "cleo until"), 2);
+    reload(&w, ANNOUNCED("[ann, bob]"));
+    reload(&w, ANNOUNCED("[bob, ann]"));
+    assert_int_equal(sent(&w, "", ANNOUNCEMENT "ann and bob\""), 1);
+    reload(&w, ANNOUNCED("ann, []"));
+    assert_int_equal(sent(&w, "", ANNOUNCEMENT "no one until"), 1);
+    assert_int_equal(sent(&w, "", ANNOUNCEMENT), 5);
+    assert_int_equal(world_metric(&w, "tocsin_global_shift_announcements_total"), 4);
+    world_clear(&w);
+}
+
+static struct cluster_pair *new_announcing_pair(const char *config)
+{
+    struct cluster_pair *p = pair_new(config, NULL);
+
+    p->v[0].now.wall_ms = p->v[1].now.wall_ms = MIDNIGHT - 2 * MS_PER_MIN;
+    return p;
+}
+
+static size_t announcements(const struct cluster_pair *p)
+{
+    return sent(&p->v[0], "", "Now on call for") + sent(&p->v[1], "", "Now on call for");
+}
+
+static void a_change_is_announced_once_whenever_a_node_fails(void **state)
+{
+    static const int outages_s[][2] = {{-60, 10}, {-60, -5}, {-2, -1}, {-1, 1},
+                                       {-1, 100}, {2, 3},    {2, 100}};
+
+    (void)state;
+    for (size_t n = 0; n < 2 * ARRAY_SIZE(outages_s); n++) {
+        struct cluster_pair *p = new_announcing_pair(ANNOUNCED("ann, bob, cleo") NODES);
+        int node = (int)(n % 2);
+
+        run_pair_to(p, outages_s[n / 2][0] * MS_PER_S);
+        engine_free(p->v[node].engine);
+        p->v[node].engine = NULL;
+        run_pair_to(p, outages_s[n / 2][1] * MS_PER_S);
+        pair_start(p, node, "b007b007b007b00a", false);
+        run_pair_to(p, 4 * MS_PER_MIN);
+        assert_int_equal(announcements(p), 1);
+        pair_free(p);
+    }
+}
+
+static void a_slow_rollout_is_announced_once(void **state)
+{
+    (void)state;
+    for (int first = 0; first < 2; first++) {
+        struct cluster_pair *p = new_announcing_pair(ANNOUNCED("ann") NODES);
+
+        run_pair_to(p, 0);
+        reload(&p->v[first], ANNOUNCED("bob") NODES);
+        run_pair_to(p, 2 * MS_PER_MIN);
+        assert_int_equal(announcements(p), 1);
+        reload(&p->v[1 - first], ANNOUNCED("bob") NODES);
+        run_pair_to(p, 4 * MS_PER_MIN);
+        assert_int_equal(announcements(p), 1);
+        pair_free(p);
+    }
+}
+
+static void more_changes_than_receipts_are_announced_once(void **state)
+{
+    struct buf config CLEARED = BUF_EMPTY;
+    struct cluster_pair *p;
+
+    (void)state;
+    buf_add_str(&config, STR(NODES DAILY("ann")));
+    for (int i = 0; i < 3 * SHIFT_RECEIPTS_MAX; i++)
+        buf_add_fmt(
+            &config,
+            "- {name: s%d, time_zone: UTC, announce: to-alice, layers: [" LAYER("ann, bob") "]}\n",
+            i);
+    p = new_announcing_pair(config.p);
+    run_pair_to(p, 3 * MS_PER_MIN);
+    assert_int_equal(announcements(p), 3 * SHIFT_RECEIPTS_MAX);
+    pair_free(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -401,6 +505,10 @@ int main(void)
         cmocka_unit_test(two_nodes_send_each_notice_once_across_restarts),
         cmocka_unit_test(a_node_that_was_down_does_not_repeat_its_peer),
         cmocka_unit_test(more_notices_than_the_outbox_holds_are_all_sent),
+        cmocka_unit_test(each_change_is_announced_once),
+        cmocka_unit_test(a_change_is_announced_once_whenever_a_node_fails),
+        cmocka_unit_test(a_slow_rollout_is_announced_once),
+        cmocka_unit_test(more_changes_than_receipts_are_announced_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
