@@ -30,8 +30,8 @@ COMPONENTS = {
                            "sender_alerts api .")),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall edits silences incident firings "
                              "paging inhibition rosters "
-                             "handover lifecycle standby health status federation webhooks preview report listing directory access profiles "
-                             "schedules edits_api api .")),
+                             "handover lifecycle standby health status federation webhooks preview report listing directory access "
+                             "profiles schedules edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),
