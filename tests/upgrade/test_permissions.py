@@ -19,6 +19,8 @@ NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simula
 LATE_ROUTES = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
                "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
                "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
+# The paths that no release has.
+UNRELEASED = re.compile(r"/api/v1/(edits|standby|sms|full-names|postmortem|timeline|users(/\{name\}(/profile|/contact-code)?)?$)")
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
@@ -28,6 +30,7 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
             for method, path in routes(tier):
                 is_missing = release.precedes("dcfee7e4") and f"{method} {path}" in LATE_ROUTES
                 is_missing |= release.precedes("13c7daae") and (path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/"))
+                is_missing |= bool(UNRELEASED.match(path))
                 if not is_missing and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
