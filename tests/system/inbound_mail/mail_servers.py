@@ -62,7 +62,8 @@ class Postfix:
         self.directory, self.port, self.log = directory, port, log
         self.environment = {**unpack(directory, "postfix", "snmptrapd", "snmp"), "MAIL_CONFIG": str(directory), "MIBS": "",
                             "SNMP_PERSISTENT_DIR": f"{directory}/snmp"}
-        for name in "incoming active deferred defer bounce hold corrupt flush maildrop trace public private pid data".split():
+        for name in ("incoming", "active", "deferred", "defer", "bounce", "hold", "corrupt", "flush", "maildrop", "trace", "public",
+                     "private", "pid", "data"):
             (directory / "queue" / name).mkdir(parents=True)
             shutil.chown(directory / "queue" / name, "daemon")
         (directory / "journal").mkdir()
