@@ -4,6 +4,7 @@
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/integrations/services/twilio.h"
 #include "global/core/config/config.h"
 #include "global/core/directory/people_api.h"
@@ -15,7 +16,8 @@
 static struct str own_address(const struct receiver_integration *to, const struct person *p,
                               struct arena *a)
 {
-    if (to->integration == &integration_twilio)
+    if (to->integration == &integration_twilio ||
+        sms_gateway_of(to->integration, to->config) != NULL)
         return integration_phone_number(to, p, a);
     if (to->integration != &integration_email)
         return STR_EMPTY;
@@ -41,6 +43,8 @@ static const char *method_of(const struct receiver_integration *to)
 {
     if (to->is_call)
         return "call";
+    if (sms_gateway_of(to->integration, to->config) != NULL)
+        return "sms";
     return integration_sends_sms(to) ? "sms" : to->integration->name;
 }
 

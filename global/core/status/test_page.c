@@ -256,8 +256,12 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
                          .alerts_n = 1,
                          .resolved = alert->resolved,
                          .external_url = str_from(node_context(g)->external_url),
-                         .reason = STR("test"),
-                         .reply.test_code = m->test != NULL ? m->result->code : STR_EMPTY};
+                         .reason = STR("test")};
+    /* A reply cannot confirm a new contact, because its number is still unknown. */
+    if (m->test != NULL && m->test->is_for_new_contact)
+        n->reply.response = summary->value;
+    else if (m->test != NULL)
+        n->reply.test_code = m->result->code;
     return n;
 }
 

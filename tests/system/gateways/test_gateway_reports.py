@@ -91,6 +91,7 @@ def check_digest(c, nodes, user):
 
 
 def test_a_reply_confirms_a_test_page(c):
+    assert PHONES[USER] in str(c.get("g1", "/api/v1/me"))
     assert c.ask("g1", "/api/v1/test-page", {})[0] == 200
     c.reply("g1", USER, c.texts(USER)[0].split()[0])
     until("the confirmation", lambda: "Your test page is confirmed." in c.texts(USER))

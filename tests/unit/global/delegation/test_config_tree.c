@@ -176,6 +176,9 @@ static void each_bad_file_is_rejected_with_its_line_and_affects_no_other_team(vo
         {RECEIVER("twilio_configs: [{account_sid: AC1, secret: s, from: '+1', to: '+2', "
                   "answer_url: 'https://x/api/v1/twilio'}]"),
          "only global.yml can set answer_url"},
+        {RECEIVER("request_configs: [{url: 'http://x/', http_config: {}, sms: {to: '+4917155501', "
+                  "code_prefix: G, callback_secret: sixteen-characters}}]"),
+         "only global.yml can set sms"},
         {"team: db\nescalation_policy: top\nusers: [{name: b, notify: [{receiver: any}]}]\n",
          DB ":3: user \"b\" cannot use receiver \"any\""},
     };
