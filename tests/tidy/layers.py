@@ -28,8 +28,8 @@ COMPONENTS = {
                     "monitoring api api/overview sms access web")),
     "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby relay standby_api health senders "
                            "sender_alerts api .")),
-    "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall edits silences incident firings "
-                             "paging inhibition rosters "
+    "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "
+                             "incident firings paging inhibition rosters "
                              "handover lifecycle standby health status federation webhooks preview report listing directory access "
                              "profiles schedules edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),

@@ -1,6 +1,6 @@
 /* Reports the differences between the facts of two configurations. */
+#include "common/cli/plan/changes.h"
 #include "common/base/vec.h"
-#include "common/cli/plan/comparison.h"
 #include "common/cli/plan/facts.h"
 
 static const struct {

@@ -1,9 +1,9 @@
 /* Runs a recording through one configuration on a dry run of the engine, and counts its pages. */
 #pragma once
 
-#include "common/cli/plan/comparison.h"
 #include "common/cli/plan/progress.h"
 #include "common/cli/plan/recording.h"
+#include "global/core/comparison/comparison.h"
 #include "global/core/incident/incident.h"
 #include "global/core/report/wake_ups.h"
 

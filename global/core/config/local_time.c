@@ -97,3 +97,11 @@ bool local_time_parse(struct str text, int64_t *ret_local_ms)
     *ret_local_ms = ms;
     return true;
 }
+
+struct str local_time_format(int64_t local_ms, struct arena *a)
+{
+    struct go_civil t = go_time_civil(go_time_from_ms(local_ms));
+
+    return arena_fmt(a, "%04d-%02d-%02d %02d:%02d%s", (int)t.year, t.month, t.day, t.hour, t.minute,
+                     t.second != 0 ? arena_fmt(a, ":%02d", t.second).p : "");
+}

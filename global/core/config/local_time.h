@@ -25,3 +25,5 @@ struct str zone_format_readable(struct arena *a, struct str zone, int64_t wall_m
 /* Parses a local time without an offset, such as "2026-01-05 09:00". Seconds may be added, and the
  * time of day may be omitted. */
 bool local_time_parse(struct str text, int64_t *ret_local_ms);
+/* Formats a local time as local_time_parse reads it. */
+struct str local_time_format(int64_t local_ms, struct arena *a);

@@ -312,30 +312,65 @@ static int day_of_month(int64_t local_ms)
     return go_time_civil(go_time_from_ms(local_ms)).day;
 }
 
-bool rotation_find_start(const struct schedule_layer *old, const struct schedule_layer *new,
-                         struct str zone, int64_t wall_ms, struct interval_zones zones,
-                         int64_t *ret_local_ms)
+struct turn rotation_turn(const struct schedule_layer *l, struct str zone, int64_t wall_ms,
+                          struct interval_zones zones)
 {
-    int64_t until = INT64_MAX, turn = turn_at(new, zone, wall_ms, zones, &until), best = 0;
-    int64_t cycle = (int64_t) new->entries_n *max_i64(new->active_period, 1);
+    int64_t until = INT64_MAX, turn = turn_at(l, zone, wall_ms, zones, &until);
+    int64_t number = entry_number(l, turn);
+    const struct layer_entry *entry = lineup_entry(&l->lineups[lineup_index(l, number)], number);
 
-    if (new->start_local_ms == 0 || new->start_local_ms != old->start_local_ms ||
-        new->every_ms != old->every_ms || turn < 0 || end_of(new, zone, zones) <= wall_ms ||
-        count_equal_turns(old, turn, new, turn, 1) > 0)
-        return false;
+    if (turn < 0 || entry == NULL || end_of(l, zone, zones) <= wall_ms)
+        return (struct turn){.entry = -1};
+    return (struct turn){people_of_turn(l, turn), (int64_t)entry->index,
+                         l->start_local_ms != 0 ? turn_start(l, turn + 1) : 0};
+}
+
+bool rotation_keeps_handoffs(const struct schedule_layer *old, const struct schedule_layer *new)
+{
+    if (new->start_local_ms == 0 || old->start_local_ms == 0)
+        return new->start_local_ms != 0;
+    return new->start_local_ms == old->start_local_ms &&new->every_ms == old->every_ms;
+}
+
+/* Estimates the work of rotation_prepare. */
+static int64_t preparation_cost(const struct schedule_layer *l)
+{
+    size_t dates = l->joins.n + l->leaves.n + 1, intervals = l->time_intervals.n + 1;
+
+    return (int64_t)((l->people_n + l->entries_n) * dates * dates +
+                     (size_t)l->active_period * intervals * intervals);
+}
+
+bool rotation_find_start(const struct schedule_layer *old, const struct schedule_layer *new,
+                         struct start_search search, int64_t *ret_local_ms)
+{
+    int64_t until = INT64_MAX, best = 0;
+    int64_t turn = turn_at(new, search.zone, search.wall_ms, search.zones, &until);
+    int64_t cycle = max_i64(new->active_period, 1) * (int64_t) new->entries_n;
+    int64_t first = search.only_earlier ? turn : 0;
     /* A short month has no handoff on the 31st, so monthly turns may need an earlier cycle. */
-    for (int64_t back = 0; back < cycle * (new->every_months > 0 ? 12 : 1) && best < cycle;
-         back++) {
+    int64_t end = first + cycle * (new->every_months > 0 ? 12 : 1);
+
+    if (!rotation_keeps_handoffs(old, new))
+        return false;
+    if (turn < 0 || end_of(new, search.zone, search.zones) <= search.wall_ms)
+        return false;
+    if (count_equal_turns(old, turn, new, turn, 1) > 0)
+        return false;
+    for (int64_t back = first; back < end && best < cycle && search.budget > 0; back++) {
         struct arena *a CLEARED_ARENA = arena_new(0);
         struct schedule_layer moved = *new;
         int64_t equal;
 
         moved.start_local_ms = turn_start(new, turn - back);
+        if (moved.start_local_ms <= 0)
+            break;
         if (new->every_months > 0 &&
             day_of_month(moved.start_local_ms) != day_of_month(new->start_local_ms))
             continue;
         rotation_prepare(&moved, a);
         equal = count_equal_turns(old, turn, &moved, back, cycle);
+        search.budget -= preparation_cost(new) + equal;
         if (equal > best)
             *ret_local_ms = moved.start_local_ms;
         best = max_i64(best, equal);

@@ -31,9 +31,28 @@ bool rotation_has_member(const struct schedule_layer *l, struct str zone, struct
 /* Returns whether the layer has someone on call at all times after its start. */
 bool rotation_is_continuous(const struct schedule_layer *l);
 
+struct turn {
+    struct people_set people; /* Also set outside the layer's time intervals. */
+    int64_t entry;            /* Position in `users`, or -1 if the layer has no current turn. */
+    int64_t until_local_ms;   /* The next handoff, or 0 if there is none. */
+};
+
+struct turn rotation_turn(const struct schedule_layer *l, struct str zone, int64_t wall_ms,
+                          struct interval_zones zones);
+/* Returns whether `new` has handoffs, and `old` has either the same ones or none. */
+bool rotation_keeps_handoffs(const struct schedule_layer *old, const struct schedule_layer *new);
+
+struct start_search {
+    struct str zone;
+    int64_t wall_ms;
+    struct interval_zones zones;
+    bool
+        only_earlier; /* The layer must keep covering the past, so its start cannot move forward. */
+    int64_t budget;   /* Maximum amount of work, measured in visits of one entry or date. */
+};
+
 /* If the two versions of a layer have the same turns but disagree about the current one, finds a
  * start for `new` that keeps the people of the current turn, and of as many later turns as
  * possible. Returns false if none is needed or none exists. */
 bool rotation_find_start(const struct schedule_layer *old, const struct schedule_layer *new,
-                         struct str zone, int64_t wall_ms, struct interval_zones zones,
-                         int64_t *ret_local_ms);
+                         struct start_search search, int64_t *ret_local_ms);

@@ -1,10 +1,11 @@
-/* Collects the findings of "tocsinctl plan", and prints them as text, Markdown or JSON.
+/* Collects the findings of a comparison of two configurations.
  *
  * A report has a fixed list of parts. Each part is a list of sentences or a table, and each of its
  * rows has a text for people and an object for scripts. */
 #pragma once
 
 #include "common/base/json/json.h"
+#include "common/core/schema/schema.h"
 
 enum report_part {
     PART_CHANGES,
@@ -25,7 +26,16 @@ enum report_part {
     REPORT_PARTS
 };
 
-enum report_format { REPORT_TEXT, REPORT_MARKDOWN, REPORT_JSON };
+/* These two bytes enclose quoted text, which never contains control characters itself. */
+#define QUOTE_OPEN '\001'
+#define QUOTE_CLOSE '\002'
+#define REPORT_COLUMNS_MAX 7
+
+struct part_format {
+    const char *key, *title;
+    bool is_change;                              /* A row in this part means that paging changes. */
+    const char *columns[REPORT_COLUMNS_MAX + 1]; /* Empty for a list of sentences. */
+};
 
 struct report;
 
@@ -46,5 +56,11 @@ struct json_writer *report_add(struct report *r, enum report_part part, const ch
 void report_checked(struct report *r, enum report_part part);
 
 bool report_has_changes(const struct report *r);
-/* Prints to stdout. Text and Markdown show at most `limit` rows of each part. */
-void report_print(const struct report *r, enum report_format format, size_t limit);
+const struct part_format *report_part_format(enum report_part part);
+size_t report_columns_n(enum report_part part);
+/* Returns the text of each row, with the marks of report_quote. */
+struct str_list report_part_rows(const struct report *r, enum report_part part);
+/* Returns the rows as a JSON array, or null if the part was not checked. */
+struct str report_part_json(const struct report *r, enum report_part part);
+/* Appends the text without the marks of report_quote. */
+void report_add_plain(struct buf *b, struct str text);

@@ -1,15 +1,9 @@
 /* Compares who is on call under two configurations. */
 #include "common/base/vec.h"
-#include "common/cli/plan/comparison.h"
+#include "global/core/comparison/comparison.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/policy_reach.h"
-
-/* Who fills an on-call position under one configuration: a schedule, a fixed person, or neither. */
-struct rota {
-    const struct schedule *schedule;
-    struct schedule_overrides overrides;
-    const struct person *person;
-};
+#include "global/core/oncall/rota.h"
 
 struct moved_shift {
     struct str name, zone; /* The name of a schedule, or of a team's role. */
@@ -30,19 +24,12 @@ const char *comparison_time(const struct comparison *c, struct str zone, int64_t
 static struct rota rota_of(const struct comparison *c, enum side side, const struct schedule *s,
                            struct override_list overrides)
 {
-    struct rota ret = {.schedule = s};
-
-    if (s != NULL)
-        ret.overrides = overrides_select(overrides, c->configs[side], s, report_arena(c->report));
-    return ret;
+    return rota_of_schedule(c->configs[side], s, overrides, report_arena(c->report));
 }
 
 static struct shift shift_at(const struct comparison *c, const struct rota *r, int64_t wall_ms)
 {
-    if (r->schedule == NULL)
-        return (struct shift){.people = {.v = {r->person}, .n = r->person != NULL},
-                              .until_wall_ms = TIME_NEVER};
-    return schedule_at(r->schedule, r->overrides, wall_ms, zones_of_templates(&c->zones));
+    return rota_at(r, wall_ms, zones_of_templates(&c->zones));
 }
 
 /* ---- shifts ---- */
@@ -149,6 +136,17 @@ static void report_moved(const struct comparison *c, const struct moved_shift *m
             json_add_str(w, m->people[side].v[i]->user.name);
         json_close_array(w);
     }
+}
+
+void compare_shifts_of(const struct comparison *c, struct str schedule)
+{
+    struct moved_shifts moved = {0};
+
+    report_checked(c->report, PART_SHIFTS);
+    compare_schedule(c, schedule, &moved);
+    VEC_EACH (&moved, const struct moved_shift, m)
+        report_moved(c, m);
+    VEC_CLEAR(&moved);
 }
 
 /* ---- time on call ---- */
@@ -290,6 +288,11 @@ static void report_override(const struct comparison *c, const struct override *o
 
 void compare_overrides(const struct comparison *c)
 {
+    compare_overrides_until(c, TIME_NEVER);
+}
+
+void compare_overrides_until(const struct comparison *c, int64_t until_wall_ms)
+{
     struct reach used[SIDES] = {{.always = false}, {.always = false}};
 
     report_checked(c->report, PART_OVERRIDES);
@@ -299,7 +302,8 @@ void compare_overrides(const struct comparison *c)
     }
     for (size_t i = 0; i < c->overrides.n; i++) {
         const struct override *o = &c->overrides.v[i];
-        const char *reason = has_effect(c, SIDE_OLD, o) ? loss_reason(c, o, used) : NULL;
+        bool matters = o->ends_wall_ms <= until_wall_ms && has_effect(c, SIDE_OLD, o);
+        const char *reason = matters ? loss_reason(c, o, used) : NULL;
 
         if (reason != NULL)
             report_override(c, o, reason);

@@ -1,28 +1,34 @@
 /* Finds the periods in which no one is on call under the new configuration only. */
 #include "common/base/vec.h"
-#include "common/cli/plan/comparison.h"
+#include "global/core/comparison/comparison.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/policy_reach.h"
 
+static void find_gaps(const struct comparison *c, const struct global_config *config,
+                      const struct schedule *s, struct gaps *ret)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct schedule_overrides overrides = overrides_select(c->overrides, config, s, a);
+
+    for (int64_t at = c->from_wall_ms; at < c->until_wall_ms;) {
+        struct shift shift =
+            schedule_shift(s, overrides, at, c->until_wall_ms, zones_of_templates(&c->zones));
+
+        if (shift.people.n == 0)
+            gaps_add(ret, (struct gap){at, shift.until_wall_ms, shift.intended_gap});
+        at = shift.until_wall_ms;
+    }
+}
+
 /* Returns the gaps of each schedule, by schedule index. */
-static struct gaps *schedule_gaps(const struct comparison *c, enum side side)
+static struct gaps *schedule_gaps(const struct comparison *c, enum side side, const bool *selected)
 {
     const struct global_config *config = c->configs[side];
     struct gaps *ret = xcalloc(config->schedules_n + 1, sizeof(*ret));
 
     for (size_t i = 0; i < config->schedules_n; i++) {
-        const struct schedule *s = &config->schedules[i];
-        struct arena *a CLEARED_ARENA = arena_new(0);
-        struct schedule_overrides overrides = overrides_select(c->overrides, config, s, a);
-
-        for (int64_t at = c->from_wall_ms; at < c->until_wall_ms;) {
-            struct shift shift =
-                schedule_shift(s, overrides, at, c->until_wall_ms, zones_of_templates(&c->zones));
-
-            if (shift.people.n == 0)
-                gaps_add(&ret[i], (struct gap){at, shift.until_wall_ms, shift.intended_gap});
-            at = shift.until_wall_ms;
-        }
+        if (selected == NULL || selected[i])
+            find_gaps(c, config, &config->schedules[i], &ret[i]);
     }
     return ret;
 }
@@ -105,12 +111,20 @@ static void compare_team(const struct comparison *c, const struct team *new,
 
 void compare_gaps(const struct comparison *c)
 {
+    compare_gaps_of(c, NULL, NULL);
+}
+
+void compare_gaps_of(const struct comparison *c, const bool *teams, const bool *schedules)
+{
     const struct global_config *old = c->configs[SIDE_OLD], *new = c->configs[SIDE_NEW];
-    struct gaps *by_schedule[SIDES] = {schedule_gaps(c, SIDE_OLD), schedule_gaps(c, SIDE_NEW)};
+    struct gaps *by_schedule[SIDES] = {schedule_gaps(c, SIDE_OLD, schedules),
+                                       schedule_gaps(c, SIDE_NEW, schedules)};
 
     report_checked(c->report, PART_GAPS);
-    for (size_t i = 0; i < new->teams_n; i++)
-        compare_team(c, &new->teams[i], by_schedule);
+    for (size_t i = 0; i < new->teams_n; i++) {
+        if (teams == NULL || teams[i])
+            compare_team(c, &new->teams[i], by_schedule);
+    }
     for (size_t i = 0; i < new->schedules_n; i++) {
         const struct schedule *s = &new->schedules[i];
         const struct schedule *was = global_config_find_schedule(old, s->name);

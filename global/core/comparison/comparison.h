@@ -1,8 +1,8 @@
-/* The inputs that all checks of "tocsinctl plan" share, and the checks that need no running node.
+/* Compares two configurations in terms of people, for "tocsinctl plan" and for previews of edits.
  * These checks do no I/O. They add their findings to the report. */
 #pragma once
 
-#include "common/cli/plan/report.h"
+#include "global/core/comparison/report.h"
 #include "global/core/config/config.h"
 #include "global/core/oncall/absences.h"
 
@@ -16,17 +16,23 @@ struct comparison {
     struct report *report;
 };
 
-/* Reports every setting that differs and can affect paging (changes.c). The other checks show the
- * consequences of these differences within a limited period. */
-void compare_settings(const struct comparison *c);
 /* Reports the shifts that change, and each user's time on call (shifts.c). */
 void compare_shifts(const struct comparison *c);
+/* Reports only the shifts of one schedule. */
+void compare_shifts_of(const struct comparison *c, struct str schedule);
 /* Reports the current and future overrides that lose their effect (shifts.c). */
 void compare_overrides(const struct comparison *c);
+/* Checks only the overrides that end by this time. */
+void compare_overrides_until(const struct comparison *c, int64_t until_wall_ms);
 /* Reports the periods that only the new configuration leaves uncovered (gaps.c). */
 void compare_gaps(const struct comparison *c);
+/* Checks only the teams and schedules that are selected by their indexes, which must be the same in
+ * both configurations. Select all schedules that these teams page. NULL selects everything. */
+void compare_gaps_of(const struct comparison *c, const bool *teams, const bool *schedules);
 /* Reports the periods in which only the new configuration pages an absent user (absences.c). */
 void compare_absences(const struct comparison *c, const struct absences *absences);
+/* Checks one absence, and lowers *lookups. The findings are incomplete once that is 0. */
+void compare_absence(const struct comparison *c, const struct absence *absence, size_t *lookups);
 /* Suggests a `start` that keeps the current shift of each rotation that changes (rotations.c). */
 void compare_rotations(const struct comparison *c);
 

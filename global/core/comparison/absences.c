@@ -1,6 +1,6 @@
 /* Finds the periods in which an absent user is paged under the new configuration only. */
 #include "common/base/vec.h"
-#include "common/cli/plan/comparison.h"
+#include "global/core/comparison/comparison.h"
 
 static struct str subject_of(const struct absence_conflict *c)
 {
@@ -32,14 +32,14 @@ static void report_conflict(struct report *r, const struct conflict_search *sear
     json_close_array(w);
 }
 
-static void compare_absence(const struct comparison *c, const struct absence *absence)
+void compare_absence(const struct comparison *c, const struct absence *absence, size_t *lookups)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct conflict_search search = {.overrides = c->overrides,
                                      .zones = &c->zones,
                                      .now_wall_ms = c->from_wall_ms,
                                      .with_later_steps = true,
-                                     .lookups = SIZE_MAX,
+                                     .lookups = *lookups,
                                      .arena = a};
     struct absence_conflicts conflicts[SIDES];
 
@@ -47,6 +47,7 @@ static void compare_absence(const struct comparison *c, const struct absence *ab
         search.config = c->configs[side];
         conflicts[side] = absence_conflicts(&search, absence);
     }
+    *lookups = search.lookups;
     VEC_EACH (&conflicts[SIDE_NEW], struct absence_conflict, conflict) {
         struct gaps before = periods_before(&conflicts[SIDE_OLD], conflict);
 
@@ -61,5 +62,5 @@ void compare_absences(const struct comparison *c, const struct absences *absence
 {
     report_checked(c->report, PART_ABSENCES);
     VEC_EACH (absences, const struct absence, absence)
-        compare_absence(c, absence);
+        compare_absence(c, absence, &(size_t){SIZE_MAX});
 }

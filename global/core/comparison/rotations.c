@@ -1,6 +1,5 @@
 /* Suggests how to change the users of a rotation without moving its current shift. */
-#include "common/cli/plan/comparison.h"
-#include "common/core/template/gotime.h"
+#include "global/core/comparison/comparison.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/rotation.h"
 
@@ -8,17 +7,16 @@ static void compare_layer(const struct comparison *c, const struct schedule *s, 
                           const struct schedule_layer *old)
 {
     int64_t local_ms;
-    struct go_civil t;
+    struct start_search search = {s->time_zone, c->from_wall_ms, zones_of_templates(&c->zones),
+                                  .budget = INT64_MAX};
 
-    if (!rotation_find_start(old, &s->layers[layer], s->time_zone, c->from_wall_ms,
-                             zones_of_templates(&c->zones), &local_ms))
+    if (!rotation_find_start(old, &s->layers[layer], search, &local_ms))
         return;
-    t = go_time_civil(go_time_from_ms(local_ms));
     (void)report_add(c->report, PART_NOTES,
                      "The change moves the current shift in layer %zu of schedule %s. To keep "
-                     "that shift, set the layer's start to %04d-%02d-%02d %02d:%02d.",
-                     layer + 1, report_quote(c->report, s->name), (int)t.year, t.month, t.day,
-                     t.hour, t.minute);
+                     "that shift, set the layer's start to %s.",
+                     layer + 1, report_quote(c->report, s->name),
+                     local_time_format(local_ms, report_arena(c->report)).p);
 }
 
 void compare_rotations(const struct comparison *c)
