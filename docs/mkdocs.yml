@@ -50,6 +50,7 @@ nav:
       - team-leads/teams.md
       - team-leads/schedules.md
       - team-leads/escalation-policies.md
+      - team-leads/editors.md
       - team-leads/inhibition.md
       - team-leads/simulate.md
       - team-leads/reports.md

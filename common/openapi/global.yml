@@ -581,6 +581,7 @@ paths:
                   <<: *schedule_fields
                   v: *v
                   layers: {type: array, items: {type: object, properties: *timeline_row}}
+                  editable: {<<: *boolean, description: Editing is on for schedules.}
                   denied: {type: object, properties: {override: *text}}
                   overrides:
                     type: array
@@ -1122,7 +1123,8 @@ paths:
                   depth: *integer
                   owns: *text
                   members: *texts
-                  policy:
+                  editable: {<<: *boolean, description: Editing is on for teams.}
+                  policy: &team_policy
                     type: object
                     properties:
                       name: *text
@@ -1136,6 +1138,88 @@ paths:
                   support_hours: {type: object, properties: {team: *text, time_zone: *text, active: *boolean, until: *time, periods: *texts}}
                   file: {$ref: "#/components/schemas/TeamFileStatus"}
         404: *error
+  /api/v1/editors/{kind}/{name}/{setting}:
+    parameters: *setting_path
+    get:
+      operationId: openEditor
+      tags: [Edits]
+      summary: Get a rotation or an escalation with the names that it can use
+      description: Requires the same role as editing the schedule or the team.
+      x-permission: view
+      responses:
+        <<: *rejections
+        200:
+          description: The setting.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version, value, choices]
+                properties:
+                  <<: *setting_fields
+                  file_value: {description: The value in the files.}
+                  choices:
+                    type: object
+                    properties:
+                      users: *texts
+                      schedules: *texts
+                      receivers: *texts
+                      roles: *texts
+                      current_entries: {type: array, items: *integer, description: "Each layer's current position in `users`, or -1."}
+        404: *error
+  /api/v1/editors/{kind}/{name}/{setting}/preview:
+    parameters: *setting_path
+    post:
+      operationId: previewEdit
+      tags: [Edits]
+      summary: Preview a change of a rotation or an escalation
+      description: >-
+        Requires the same role as editing the schedule or the team, and changes nothing. To apply the change, save the `value` and the
+        `version` of the response as an edit.
+      x-permission: view
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                value: {description: The new value. Required unless `reset` is set.}
+                reset: {<<: *boolean, description: Previews the value in the files.}
+                version: {<<: *text, description: The version that the change is based on.}
+                keep_current_shift: {<<: *boolean, description: "Adjusts `start`, `joins` and `leaves` if needed. The default is true."}
+                origins:
+                  type: array
+                  items: {}
+                  description: >-
+                    The previous position of each layer, counted from 0, or null for a new layer. By default, layers keep their positions,
+                    and all count as new if their number changes.
+      responses:
+        <<: *rejections
+        200:
+          description: The effect of the change.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version, kept, teams, teams_total, warnings, until]
+                properties:
+                  <<: *setting_fields
+                  kept: {<<: *texts, description: The adjustments that keep the current shift.}
+                  on_call: {type: object, description: Who is on call in the schedule now., properties: {old: *texts, new: *texts}}
+                  shifts:
+                    type: array
+                    description: The shifts that change.
+                    items: {type: object, properties: {schedule: *text, from: *time, until: *time, old: *texts, new: *texts}}
+                  policy: *team_policy
+                  teams: {<<: *texts, description: Up to 50 affected teams.}
+                  teams_total: *integer
+                  warnings: {<<: *texts, description: "New gaps, absent or unreachable users, and overrides that lose their effect."}
+                  time_zone: *text
+                  until: {<<: *time, description: The end of the period that was checked.}
+        400: *error
+        404: *error
+        409: *conflict
   /api/v1/team-tree:
     get:
       operationId: getTeamTree

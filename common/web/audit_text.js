@@ -44,6 +44,8 @@ export const ACTIONS = Object.assign({
   "config.show": "View configuration",
   "digest.show": "View digest",
   "edit.list": "List edits",
+  "edit.open": "Open an editor",
+  "edit.preview": "Preview an edit",
   "edit.show": "View setting",
   "heartbeat.list": "List heartbeat monitors",
   "heartbeat.ping": "Send heartbeat",

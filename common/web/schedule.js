@@ -1,6 +1,8 @@
 /* The view of one schedule. The URL holds the period ("range" and "date"), the time zone ("zone") and, for narrow screens,
  * the layout ("layout"). */
 import { now } from "./clock.js";
+import { editButtons, editNotes, loadEditing } from "./editor.js";
+import { rotationForm } from "./editor_rotation.js";
 import { icon } from "./icons.js";
 import { callApi, element } from "./page.js";
 import { absenceBanners, absencePanels } from "./schedule_absences.js";
@@ -106,6 +108,7 @@ function overridesPanel(s, all, zone) {
  */
 export async function schedule(name, asked) {
   const { s, period } = await load(name, asked), { zone } = period;
+  const editing = await loadEditing(s, "schedule", "layers");
   const overrides = withInstants(s.overrides).filter(o => !o.cancelled && (o.until > now() || overlaps(o, period))).sort((a, b) => a.from - b.from);
   /** @type {import("./schedule_timeline.js").Handlers} */
   const on = { shift: (shift, opener) => openShift(s, shift, zone, opener), override: (o, opener) => openOverride(s, o, zone, opener) };
@@ -116,8 +119,10 @@ export async function schedule(name, asked) {
     heading(name, { parent: ["Schedules", "#/schedules"], news: `On call now: ${namesText(s)}`,
       about: [...teamLinks(s), ` · Time zone: ${s.time_zone || "UTC"}`],
       actions: [button("Calendar URL", () => openCalendar(name), { shape: "calendar", attributes: { id: "calendar", "aria-haspopup": "dialog" } }),
+        ...editButtons(editing, "Edit rotation", `Edit the rotation of ${name}`, (setting, events) => rotationForm(s.time_zone, setting, events)),
         button("Add override", () => openShift(s, undefined, zone, "add-override"),
           { shape: "plus", denied: s.denied.override, attributes: { id: "add-override", class: "first", "aria-keyshortcuts": "n" } })] }),
+    ...editNotes(editing, "the rotation"),
     element("div", { class: "stats" }, tile("on-call-now", "On call now", onCallNow(s, zone)), tile("on-call-next", "Next", onCallNext(s, zone))),
     ...absenceBanners(s, zone),
     ...([s, ...s.layers].some(row => row.truncated)

@@ -1,10 +1,13 @@
 /* One team, with its escalation policy, incidents, subteams, members and configuration. */
+import { editButtons, editNotes, loadEditing } from "./editor.js";
+import { policyForm } from "./editor_policy.js";
 import { icon } from "./icons.js";
 import { incidentPanel } from "./incident_panel.js";
 import { split } from "./matchers.js";
 import { loadOpenCounts } from "./open_counts.js";
 import { callApi, count, element } from "./page.js";
-import { duration, recipients, scheduleLink, targetLine, teamLink } from "./paging_text.js";
+import { duration, recipients, scheduleLink, teamLink } from "./paging_text.js";
+import { policySteps } from "./policy_steps.js";
 import { simulator, simulatorTabs, wantsSimulator } from "./simulator.js";
 import { filePanel, hasFileProblem } from "./team_files.js";
 import { teamTable } from "./teams.js";
@@ -13,10 +16,10 @@ import { badge, banner, heading, padded, panel, person } from "./ui.js";
 
 /**
  * @typedef {import("./paging_text.js").Target} Target
- * @typedef {{name: string, repeat: number, ack_timeout_ms: number, on_exhausted: string, steps: {delay_ms: number, targets: Target[]}[]}} Policy
+ * @typedef {import("./policy_steps.js").Policy} Policy
  * @typedef {{team: string, time_zone: string, active: boolean, until?: string, periods: string[]}} SupportHours
  * @typedef {{name: string, parent: string, depth: number, owns: string, members: string[], policy: Policy, roles: Target[],
- *   support_hours?: SupportHours, file?: import("./team_files.js").TeamFile}} Team
+ *   editable?: boolean, support_hours?: SupportHours, file?: import("./team_files.js").TeamFile}} Team
  */
 
 /**
@@ -29,18 +32,20 @@ function policyEnd({ parent, policy }) {
   return parent ? `${repeats}a high-urgency incident escalates to the root team.` : "The policy repeats until someone acknowledges a high-urgency incident.";
 }
 
-/** @param {Team} t */
-function policyPanel(t) {
-  const { name, steps, ack_timeout_ms: timeout } = t.policy;
-  /** @param {number} n */
-  const start = n => steps.slice(0, n).reduce((sum, step) => sum + step.delay_ms, 0);
+/**
+ * @param {Team} t
+ * @param {import("./editor.js").Editing | undefined} editing
+ */
+function policyPanel(t, editing) {
+  const { name, ack_timeout_ms: timeout } = t.policy;
+  const origin = editing?.inherited_from ? ["Inherited from ", teamLink(editing.inherited_from)] : [editing?.edit ? "" : name];
   return panel("Escalation policy", [padded(
-    element("ol", { class: "policy-steps" }, ...steps.map((step, n) => element("li", {},
-      element("strong", {}, n ? `After ${duration(start(n))}` : "Immediately"), ...step.targets.map(target => targetLine(target, t.name)),
-      step.targets.length ? "" : element("div", { class: "soft" }, "This step pages no one.")))),
+    policySteps(t.policy, t.name),
     element("p", { class: "soft" }, policyEnd(t)),
-    timeout ? element("p", { class: "soft" }, `An acknowledgement expires after ${duration(timeout)}.`) : "")],
-  element("span", { class: "soft" }, name));
+    timeout ? element("p", { class: "soft" }, `An acknowledgement expires after ${duration(timeout)}.`) : "",
+    ...editNotes(editing, "the escalation policy"))],
+  element("span", { class: "soft" }, ...origin),
+  ...editButtons(editing, "Edit policy", `Edit the escalation policy of ${t.name}`, (setting, on) => policyForm(t, setting, on)));
 }
 
 /** @param {Team} t */
@@ -85,12 +90,13 @@ async function overview(t, run) {
   /** @type {[import("./teams.js").Tree, import("./open_counts.js").OpenCounts, HTMLElement]} */
   const [below, counts, incidents] = await Promise.all([callApi(`api/v1/team-tree?below=${team}`), loadOpenCounts(),
     incidentPanel("Open incidents", { team: t.name, subteams: "true" }, "Incidents of this team and its subteams appear here.", run)]);
+  const editing = await loadEditing(t, "team", "escalation");
   const allSubteams = below.matching > below.teams.length ? element("a", { href: `#/teams?below=${team}` }, `View all ${count(below.matching, "subteam")}`) : "";
   return [
     ...(hasFileProblem(t.file) ? [banner("warning", "This team's file has a problem on at least one global node. See Configuration below.")] : []),
     incidents,
     element("div", { class: "two", "data-key": "details" },
-      element("div", {}, policyPanel(t), supportHoursPanel(t), filePanel(t.name, t.file)),
+      element("div", {}, policyPanel(t, editing), supportHoursPanel(t), filePanel(t.name, t.file)),
       element("div", {}, schedulesPanel(t), membersPanel(t), ownsPanel(t))),
     ...(below.matching ? [panel("Subteams", [teamTable(below.teams, counts, t.depth + 1)], allSubteams)] : []),
   ];

@@ -31,14 +31,14 @@ COMPONENTS = {
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "
                              "incident firings paging inhibition rosters "
                              "handover lifecycle standby health status federation webhooks preview report listing directory access "
-                             "profiles schedules edits_api api .")),
+                             "profiles schedules editors edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),
     "edge": (f"{RUNTIME} common/daemon edge/core", "io ."),
     "global": (f"{RUNTIME} common/daemon global/core global/io", "."),
     "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io",
-                   ("sessions lib preview plan config check alerts history incidents admin init login edits "
+                   ("sessions lib preview plan config check alerts history incidents admin init login edits editors "
                     "import/model import/readers import .")),
 }
 

@@ -28,6 +28,7 @@
 #include "global/core/directory/people_api.h"
 #include "global/core/directory/profile_api.h"
 #include "global/core/directory/teams_api.h"
+#include "global/core/editors/editors_api.h"
 #include "global/core/edits_api/edits_api.h"
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/incident/digest_members.h"
@@ -157,6 +158,8 @@ static const struct route_row {
     ROUTE("GET", "/api/v1/edits/{kind}/{name}/{setting}", VIEW, "edit.show", ENDPOINT_SLASHES, edit_get),
     ROUTE("PUT", "/api/v1/edits/{kind}/{name}/{setting}", VIEW, "edit.save", ENDPOINT_SLASHES | UNAUDITED, edit_put),
     ROUTE("DELETE", "/api/v1/edits/{kind}/{name}/{setting}", VIEW, "edit.reset", ENDPOINT_SLASHES | UNAUDITED, edit_delete),
+    ROUTE("GET", "/api/v1/editors/{kind}/{name}/{setting}", VIEW, "edit.open", ENDPOINT_SLASHES, editor_get),
+    ROUTE("POST", "/api/v1/editors/{kind}/{name}/{setting}/preview", VIEW, "edit.preview", ENDPOINT_SLASHES | UNAUDITED, editor_preview),
 
     ROUTE("GET", "/api/v1/silences", VIEW, "silence.list", POLLED, global_silences_overview),
     ROUTE("POST", "/api/v1/silences/preview", OWN_TEAM, "silence.preview", UNAUDITED, global_silences_preview),

@@ -15,6 +15,7 @@ struct target_writer target_writer_new(const struct global *g, struct json_write
 {
     return (struct target_writer){
         .g = g,
+        .config = node_config(g),
         .w = w,
         .arena = a,
         .shifts = ARENA_ARRAY(a, const struct shift *, node_config(g)->schedules_n),
@@ -26,7 +27,8 @@ struct target_writer target_writer_new(const struct global *g, struct json_write
 static struct shift find_shift(struct target_writer *t, const struct schedule *s)
 {
     struct interval_zones zones = zones_of_templates(&node_context(t->g)->zones);
-    struct schedule_overrides overrides = overrides_of(t->g, s, t->arena);
+    struct schedule_overrides overrides =
+        overrides_select(overrides_all(t->g), t->config, s, t->arena);
     int64_t now_ms = node_now(t->g).wall_ms;
     struct shift shift = schedule_at(s, overrides, now_ms, zones);
 
@@ -46,7 +48,7 @@ static struct shift find_shift(struct target_writer *t, const struct schedule *s
 
 static const struct shift *shift_of(struct target_writer *t, const struct schedule *s)
 {
-    const struct shift **known = &t->shifts[s - node_config(t->g)->schedules];
+    const struct shift **known = &t->shifts[s - t->config->schedules];
 
     if (*known == NULL) {
         struct shift *shift = ARENA_NEW(t->arena, struct shift);
@@ -147,6 +149,26 @@ void step_targets_put(struct target_writer *t, const char *key, const struct tea
         step = policy_first_recipients(team->policy);
     }
     json_close_array(t->w);
+}
+
+void team_policy_put(struct target_writer *targets, const struct team *t)
+{
+    const struct policy *p = t->policy;
+    struct json_writer *w = targets->w;
+
+    json_key_object(w, "policy");
+    JSON_PUT(w, KV("name", p->name), KV("repeat", p->repeat),
+             KV("ack_timeout_ms", p->ack_timeout_ms),
+             KV("on_exhausted", p->on_exhausted == EXHAUSTED_STOP ? STR("stop") : STR("root")));
+    json_key_array(w, "steps");
+    for (size_t i = 0; i < p->steps_n; i++) {
+        json_open_object(w);
+        json_put_i64(w, "delay_ms", p->steps[i].delay_ms);
+        step_targets_put(targets, "targets", t, &p->steps[i]);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_close_object(w);
 }
 
 void team_roles_put(struct target_writer *t, const char *key, const struct team *team)

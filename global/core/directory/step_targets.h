@@ -11,6 +11,7 @@ struct people_set;
  * the response does not delay pages. At the limit, the ends of shifts are left out. */
 struct target_writer {
     const struct global *g;
+    const struct global_config *config; /* The active configuration, or a copy with other edits. */
     struct json_writer *w;
     struct arena *arena;
     const struct shift **shifts; /* By schedule index. NULL until the schedule is evaluated. */
@@ -22,6 +23,8 @@ struct target_writer target_writer_new(const struct global *g, struct json_write
 /* Writes an array with the targets that the step has when it runs for the team. */
 void step_targets_put(struct target_writer *t, const char *key, const struct team *team,
                       const struct policy_step *step);
+/* Writes the member "policy" with the targets of all steps. */
+void team_policy_put(struct target_writer *targets, const struct team *t);
 /* Writes an array with the team's own and inherited on-call roles. */
 void team_roles_put(struct target_writer *t, const char *key, const struct team *team);
 /* Writes the names of the people as an array. */

@@ -1,5 +1,6 @@
 #include "global/core/directory/teams_api.h"
 
+#include "common/base/json/json_output.h"
 #include "common/core/api/http_params.h"
 #include "common/core/api/response.h"
 #include "global/core/directory/step_targets.h"
@@ -141,26 +142,6 @@ void team_tree_get(struct global *g, const struct engine_request *r, struct out 
 
 /* ---- one team ---- */
 
-static void put_policy(struct target_writer *targets, const struct team *t)
-{
-    const struct policy *p = t->policy;
-    struct json_writer *w = targets->w;
-
-    json_key_object(w, "policy");
-    JSON_PUT(w, KV("name", p->name), KV("repeat", p->repeat),
-             KV("ack_timeout_ms", p->ack_timeout_ms),
-             KV("on_exhausted", p->on_exhausted == EXHAUSTED_STOP ? STR("stop") : STR("root")));
-    json_key_array(w, "steps");
-    for (size_t i = 0; i < p->steps_n; i++) {
-        json_open_object(w);
-        json_put_i64(w, "delay_ms", p->steps[i].delay_ms);
-        step_targets_put(targets, "targets", t, &p->steps[i]);
-        json_close_object(w);
-    }
-    json_close_array(w);
-    json_close_object(w);
-}
-
 static void put_definition(struct json_writer *w, const struct team *t)
 {
     struct buf owns CLEARED = BUF_EMPTY;
@@ -185,7 +166,8 @@ void team_show(struct global *g, const struct engine_request *r, struct out *out
     w = response_begin(out);
     targets = target_writer_new(g, w, out_arena(out));
     put_definition(w, t);
-    put_policy(&targets, t);
+    json_put_flag(w, "editable", node_config(g)->editing.teams);
+    team_policy_put(&targets, t);
     team_roles_put(&targets, "roles", t);
     support_hours_put(w, g, t, out_arena(out));
     put_file(w, g, t->file);

@@ -4,6 +4,7 @@
 #include "common/core/api/http_params.h"
 #include "global/core/access/edit_permissions.h"
 #include "global/core/config/written_value.h"
+#include "global/core/editors/policy_check.h"
 #include "global/core/edits/check.h"
 #include "global/core/edits/setting_json.h"
 #include "global/core/node/node.h"
@@ -17,7 +18,7 @@ static edit_check *const checks[EDIT_KINDS] = {
     [EDIT_USER] = profile_check_edit,
 
     [EDIT_SCHEDULE] = NULL,
-    [EDIT_TEAM] = NULL,
+    [EDIT_TEAM] = policy_edit_check,
 };
 
 /* Answers the request with 404 unless its path names a setting that exists or has an edit. */

@@ -1,4 +1,4 @@
-/* Loads the value of one edit into a copy of the configuration. Only this directory uses it. */
+/* Loads the value of one edit into a copy of the configuration. */
 #pragma once
 
 #include "global/core/config/sections.h"

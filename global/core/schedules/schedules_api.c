@@ -544,6 +544,7 @@ static void put_details(const struct view *v, const struct engine_request *r, st
     put_layers(v, p);
     put_overrides(v, min_i64(p.from, now), TIME_NEVER);
     put_absences(v, now, TIME_NEVER);
+    json_put_flag(v->w, "editable", node_config(v->g)->editing.schedules);
     json_key_object(v->w, "denied");
     json_put_nonempty(v->w, "override", denial);
     json_close_object(v->w);

@@ -257,7 +257,7 @@ class ApiWorld(World):
         """Returns the value for the parameter in the path."""
         kind = re.search(r"/(\w+)/\{", path)[1]
         names = {"schedules": "storage", "users": "alice", "heartbeats": "backup", "sites": "fra1", "teams": "storage", "web": "app.js",
-                 "edges": "fra1/e1", "tests": "test0", "edits": "schedule/storage/layers"}
+                 "edges": "fra1/e1", "tests": "test0", "edits": "schedule/storage/layers", "editors": "schedule/storage/layers"}
         if kind in ("incidents", "digests"):
             return self.get(kind[:-1])[0]
         return names.get(kind) or self.get(kind.removesuffix("s"))
@@ -291,6 +291,8 @@ class ApiWorld(World):
         target = re.sub(r"\{.+\}", lambda _: self.parameter(path), path)
         target += self.get("calendar") if path == "/calendar.ics" else by_suffix(QUERIES, f"{method} {path}", "")
         body = self.body(path) if method == "POST" else None
+        if path.startswith("/api/v1/editors/") and method == "POST":
+            body = {"value": [{"users": ["bob"]}]}
         if path.startswith("/api/v1/edits/") and method != "GET":
             layers = {"value": [{"users": ["carol"]}]}
             self.ask("g1", target, layers, "PUT")  # A reset needs an edit.

@@ -26,7 +26,7 @@ ACTIVITIES = {
     "read incident": rf"GET {INCIDENT}|GET /api/v1/digests/.*",
     "read metrics": r"GET /metrics",
     "read edits": r"GET /api/v1/edits.*",
-    "edit": r"PUT /api/v1/edits/.*",
+    "edit": r"PUT /api/v1/edits/.*|.* /api/v1/editors/.*",
     "reset": r"DELETE /api/v1/edits/.*",
     "read Alice's calendar": r"GET /api/v1/users/.*/calendar",
     "verify Alice's contact": r"POST .*/contact-code",

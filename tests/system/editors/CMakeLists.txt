@@ -1,0 +1,2 @@
+tocsin_pytest(editor_api)
+tocsin_pytest(editor_forms)

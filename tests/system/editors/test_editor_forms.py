@@ -1,0 +1,191 @@
+"""A lead changes a rotation and a policy in Chromium, and the next pages follow. Set SCREENSHOTS to a directory to keep pictures."""
+import json
+import os
+from contextlib import closing
+
+import pytest
+from editor_world import PASSWORD, PATIENCE_S, POLICY, ROTATION, USER, EditorWorld, day, policy, wait_for, weekly
+
+# isort: split
+import browser
+import web_checks
+from web_catalog import OBSERVER
+
+SIZES = {"phone": (360, 740), "desktop": (1280, 900)}
+TESTED_SIZES = list(SIZES) if os.environ.get("TOCSIN_LONG") else ["phone"]  # The tests without a size use the desktop.
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    with closing(EditorWorld(tmp_path_factory.mktemp("editors"), ["g1", "g2"])) as made:
+        made.config["rosters"] = [{"sites": ["fra1"], "schedules": ["storage"], "contacts": ["phone"]}]
+        made.federation_extra = "".join(f"{key}: {json.dumps(value)}\n" for key, value in {
+            "duty": {"lease": "10s", "heartbeat": "1s"},
+            "standby": {"steps": [{"notify": [{"schedule": "storage", "receiver": "local"}], "delay": "1h"},
+                                  {"notify": [{"receiver": "desk"}]}]},
+            "receivers": [{"name": name, "digest": False, "webhook_configs": [{"url": f"@RECEIVER@/{path}"}]}
+                          for name, path in (("local", "standby/{{ .User.name }}"), ("desk", "desk"))]}.items())
+        made.write_configs("", "route: {receiver: none}\nreceivers: [{name: none}]\n")
+        made.run()
+        wait_for("the nodes to synchronize", PATIENCE_S, lambda: made.api("GET", "edits")["synchronized"])
+        yield made
+
+
+@pytest.fixture
+def w(world):
+    world.reset_all()
+    return world
+
+
+class Screen(browser.Browser):
+    def show(self, w, view, size="desktop"):
+        self.size = size
+        self.log_in("lead", PASSWORD)
+        self.open("about:blank")
+        self.open(f"{w.global_url('g1')}/#/{view}")
+        self.emulate(*SIZES[size])
+
+    def has(self, selector):
+        return self.run("return document.querySelector(arguments[0]) !== null", selector)
+
+    def tap(self, *selectors):
+        for selector in selectors:
+            wait_for(selector, PATIENCE_S, lambda s=selector: self.has(s))
+            self.click(selector)
+
+    def effect(self):
+        wait_for("the preview", PATIENCE_S, lambda: self.has("#effect:not([aria-busy]) > *"))
+        return " ".join(self.run("return document.getElementById('effect').innerText").split())
+
+    def submit(self):
+        self.effect()
+        self.tap("#dialog-submit")
+        wait_for("the dialog to close", PATIENCE_S, lambda: not self.has("dialog"))
+
+    def check(self, name):
+        assert self.run("return innerWidth") == SIZES[self.size][0]
+        for end in ("start", "end") if "SCREENSHOTS" in os.environ else ():
+            self.run("document.querySelector('dialog')?.scrollTo(0, arguments[0])", 0 if end == "start" else 9999)
+            self.picture(f"{os.environ['SCREENSHOTS']}/editor-{name}-{self.size}-{end}.png")
+        assert web_checks.accessibility(self) + web_checks.layout(self, SIZES[self.size][0]) == []
+
+
+@pytest.fixture(scope="module")
+def screen(tmp_path_factory):
+    if browser.missing:
+        pytest.skip(browser.missing)
+    with closing(Screen(str(tmp_path_factory.mktemp("browser")), *SIZES["desktop"])) as made:
+        made.cdp("Page.addScriptToEvaluateOnNewDocument", source=OBSERVER)
+        yield made
+
+
+@pytest.mark.parametrize("size", TESTED_SIZES)
+def test_a_lead_changes_and_resets_a_rotation(w, screen, size):
+    screen.show(w, "schedules/storage", size)
+    screen.tap("#edit", "option[value=dave]", "[aria-label='Move dave up']")
+    assert "On call now bob (no change)" in screen.effect()
+    assert "dave instead of carol" in screen.effect()
+    screen.check("rotation")
+    screen.submit()
+    screen.until("Changed by lead")
+    assert w.shifts(4) == ["bob", "dave", "carol", "alice"]
+    assert w.next_pages("storage") == ["bob"]
+    screen.tap("#reset")
+    assert "carol instead of dave" in screen.effect()
+    screen.check("reset")
+    screen.submit()
+    assert w.shifts(3) == ["bob", "carol", "alice"]
+
+
+@pytest.mark.parametrize("size", TESTED_SIZES)
+def test_a_lead_changes_a_policy(w, screen, size):
+    screen.show(w, "teams/storage", size)
+    screen.tap("#edit", "#step-add")
+    assert "Add a recipient to step 2" in screen.effect()
+    if size == "phone":
+        screen.tap("#step-1-add option[value='user=erin']")
+    else:
+        screen.type("#step-1-add", "erin\n")
+    screen.tap("[aria-label='Move step 2 up']")
+    screen.act("#step-0-delay", "clear")
+    screen.type("#step-0-delay", "50")
+    assert "Immediately erin After 50 min bob" in screen.effect()
+    screen.check("policy")
+    screen.submit()
+    screen.until("Changed by lead")
+    screen.check("team")
+    assert w.next_pages("disks") == ["erin"]
+
+
+def test_the_forms_keep_settings_that_they_cannot_show(w, screen):
+    layers = [weekly(["alice", "bob"], [], "carol", every="1d12h", joins={"carol": day(30)}, start=f"{day(-73)}:30", end=day(400)[:10]),
+              {"users": ["erin"], "time_intervals": [{"months": ["december"], "location": "Asia/Tokyo", "weekdays": ["monday:tuesday"]},
+                                                     {"times": [{"start_time": "friday 18:00", "end_time": "monday 09:00"}]}]}]
+    w.save_edit(ROTATION, layers)
+    screen.show(w, "schedules/storage")
+    screen.tap("#edit", "#layer-1-hours-0-friday")
+    screen.effect()
+    screen.check("layers")
+    screen.submit()
+    layers[1]["time_intervals"][0]["weekdays"] = ["monday", "tuesday", "friday"]
+    assert w.value(ROTATION) == layers
+
+    value = {"steps": [{"wait": True, "delay": "1m30s"}, {"notify": [{"team": "parent"}, {"receiver": "hook"}]}], "ack_timeout": "1w"}
+    w.save_edit(POLICY, value)
+    screen.show(w, "teams/storage")
+    screen.tap("#edit", "option[value=stop]")
+    screen.submit()
+    assert w.value(POLICY) == value | {"on_exhausted": "stop"}
+
+
+def test_a_person_who_has_left_can_be_added_again(w, screen):
+    w.save_edit(ROTATION, [weekly("dave", "bob", leaves={"dave": day(-20)})])
+    screen.show(w, "schedules/storage")
+    screen.tap("#edit", "option[value=dave]")
+    screen.submit()
+    assert w.shifts(3) == ["bob", "dave", "bob"]
+
+
+def test_a_form_does_not_overwrite_a_newer_edit(w, screen):
+    screen.show(w, "teams/storage")
+    screen.tap("#edit", "option[value=stop]")
+    screen.effect()
+    w.save_edit(POLICY, policy({"user": "dave"}), who=USER)
+    screen.tap("#dialog-submit")
+    screen.until("in the meantime")
+    assert w.value(POLICY) == policy({"user": "dave"})
+
+
+def test_an_absence_can_last_until_the_handoff(w, screen):
+    w.save_edit(ROTATION, [weekly("alice", "lead", "carol")])
+    screen.cdp("Emulation.setTimezoneOverride", timezoneId="UTC")
+    screen.show(w, "home", "phone")
+    screen.tap("#away")
+    screen.run("const e = document.getElementById('last-day'); e.value = arguments[0]; e.dispatchEvent(new Event('change'))", day(3)[:10])
+    screen.until("Stay away until the handoff")
+
+    def shifts():
+        return screen.run("return document.getElementById('away-shifts').innerText")
+    until_handoff = shifts()
+    assert "09:00" in until_handoff
+    screen.check("absence")
+    screen.tap("#until-handoff")
+    wait_for("a shorter absence", PATIENCE_S, lambda: shifts() not in ("", until_handoff))
+
+
+def test_pages_follow_the_changes_after_a_failover_and_on_standby(w, screen):
+    """This test stops the global nodes, so it comes last."""
+    screen.show(w, "schedules/storage")
+    screen.tap("#edit", "[aria-label='Remove bob']", "option[value=dave]", "[aria-label='Move dave up']", "#keep-shift")
+    assert "On call now dave instead of bob" in screen.effect()
+    screen.submit()
+    screen.show(w, "teams/storage")
+    screen.tap("#edit", "option[value='user=erin']")
+    screen.submit()
+    screen.open("about:blank")
+    assert w.next_pages("storage", 2) == ["dave", "erin"]
+    first = w.duty_holder("fra1")
+    w.kill(first)
+    assert w.next_pages("storage", 2) == ["dave", "erin"]
+    w.kill("g2" if first == "g1" else "g1")
+    assert w.next_pages("storage") == ["standby/dave"]
