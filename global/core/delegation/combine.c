@@ -4,7 +4,7 @@
 #include "common/core/route/route.h"
 #include "common/core/route/route_index.h"
 #include "global/core/config/permissions.h"
-#include "global/core/config/roster_scope.h"
+#include "global/core/delegation/roster_scope.h"
 #include "global/core/delegation/tree_internal.h"
 
 #include <assert.h>

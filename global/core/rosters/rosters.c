@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
-#include "global/core/config/roster_scope.h"
+#include "global/core/delegation/roster_scope.h"
 #include "global/core/edits/edit_sync.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"

@@ -44,7 +44,7 @@ class Installation(Cluster):
             editing={"users": True}, profiles={"contacts": ["phone"], "phone_prefixes": ["+49"]},
             access={"accounts": [USER], "grants": [{"role": "admin", "team": "root", "users": [USER]}]},
             receivers=[{"name": name, "digest": False,
-                        "webhook_configs": [{"url": f"http://{self.address('receiver')}/{name}/{{{{ .User.name }}}}/{{{{ .User.phone }}}}"}]}
+                        "webhook_configs": [{"url": f"http://{self.address('receiver')}/{name}/" + "{{ .User.name }}/{{ .User.phone }}"}]}
                        for name in ("pager", "mail")],
             users=[{"name": name, "notify": [{"receiver": "pager"}, {"receiver": "mail", "urgency": "low"}],
                     "contacts": {"email": f"{name}@private.example"} | ({"phone": PHONES[name]} if name in PHONES else {})}

@@ -1,4 +1,4 @@
-#include "global/core/config/roster_scope.h"
+#include "global/core/delegation/roster_scope.h"
 
 #include "common/base/vec.h"
 
