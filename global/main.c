@@ -137,9 +137,9 @@ static bool serve(uint64_t request_id, struct str path, struct str query, void *
 {
     const struct settings *s = arg;
 
-    if (s->reports == NULL || !str_eq_c(path, REPORT_PATH))
+    if (s->reports == NULL || !(str_eq_c(path, REPORT_PATH) || str_eq_c(path, POSTMORTEM_PATH)))
         return false;
-    reports_serve(s->reports, request_id, query);
+    reports_serve(s->reports, request_id, path, query);
     return true;
 }
 

@@ -4,6 +4,7 @@
 #include "common/core/api/response.h"
 #include "common/io/history/db.h"
 #include "common/io/sys/zoneinfo.h"
+#include "global/core/postmortem/postmortem.h"
 #include "global/core/report/records.h"
 #include "global/core/report/response.h"
 #include "global/core/report/summarize.h"
@@ -20,7 +21,8 @@ struct job {
     uint64_t flush;
     struct report_request request;
     struct report_records records;
-    int64_t oldest_block; /* The number of the oldest block that has been read, or 0. */
+    struct postmortem *postmortem; /* NULL for a report. */
+    int64_t oldest_block;          /* The number of the oldest block that has been read, or 0. */
     struct buf body;
     struct err err;
 };
@@ -93,6 +95,38 @@ static void compute(const char *directory, void *arg)
     zoneinfo_free(database);
 }
 
+static bool add_postmortem_block(const struct history_block *b, void *arg)
+{
+    struct job *j = arg;
+
+    postmortem_add_history(j->postmortem, b->text);
+    if (atomic_load(&j->reports->stopped))
+        (void)err_set(&j->err, -EAGAIN, "the node is shutting down; retry at another node");
+    return j->err.code == 0;
+}
+
+static void write_postmortem(struct job *j)
+{
+    struct zoneinfo *database = zoneinfo_new(NULL);
+
+    postmortem_arrange(j->postmortem);
+    postmortem_write(&j->body, j->postmortem,
+                     (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = database});
+    zoneinfo_free(database);
+}
+
+/* The range has no end, because the alerts of a disconnected site are recorded late. */
+static void compute_postmortem(const char *directory, void *arg)
+{
+    struct job *j = arg;
+    const struct postmortem *p = j->postmortem;
+    struct history_range range = HISTORY_ALL;
+
+    range.since_wall_ms = p->incidents_n > 0 ? p->incidents[0].opened_wall_ms : TIME_NEVER;
+    if (history_file_each(directory, range, add_postmortem_block, j, &j->err) >= 0)
+        write_postmortem(j);
+}
+
 /* ---- event loop thread ---- */
 
 static int status_of(const struct err *err)
@@ -125,6 +159,8 @@ static void respond(struct job *j)
     struct engine_reply reply = response_json(j->request_id, 200, buf_str(&j->body));
 
     response_add_header(&reply, "Cache-Control", STR("no-store"));
+    if (j->postmortem != NULL && j->postmortem->as_markdown)
+        reply.content_type = "text/markdown; charset=utf-8";
     if (table.n > 0) {
         reply.content_type = "text/csv; charset=utf-8";
         reply.headers[1] = (struct engine_header){
@@ -179,7 +215,8 @@ static void start_ready_jobs(void *arg)
 
         VEC_REMOVE(&r->waiting, 0);
         add_unrecorded_drops(j);
-        if (history_submit_task(r->history, compute, finish, j) < 0)
+        if (history_submit_task(r->history, j->postmortem != NULL ? compute_postmortem : compute,
+                                finish, j) < 0)
             reject(j, "too many concurrent history queries; retry later");
     }
 }
@@ -200,16 +237,29 @@ static void respond_without_history(struct job *j)
     finish(&j->err, j);
 }
 
-void reports_serve(struct reports *r, uint64_t request_id, struct str query)
+static int read_request(struct job *j, struct str path, struct str query)
+{
+    if (str_eq_c(path, POSTMORTEM_PATH))
+        return postmortem_select(j->reports->node, query, &j->request, &j->postmortem, &j->err);
+    return report_request_read(j->reports->node, query, &j->request, &j->err);
+}
+
+void reports_serve(struct reports *r, uint64_t request_id, struct str path, struct str query)
 {
     struct job *j = xcalloc(1, sizeof(*j));
 
     *j = (struct job){.reports = r, .request_id = request_id, .body = BUF_EMPTY};
     r->jobs_n++;
-    if (report_request_read(r->node, query, &j->request, &j->err) < 0) {
+    if (read_request(j, path, query) < 0) {
         finish(&j->err, j);
     } else if (r->jobs_n > JOBS_MAX || atomic_load(&r->stopped)) {
         reject(j, "too many concurrent reports; retry later");
+    } else if (r->history == NULL && j->postmortem != NULL) {
+        postmortem_add_gap(j->postmortem, "history_disabled",
+                           STR("The history is disabled on this node, so only the latest firing of "
+                               "each alert is shown."));
+        write_postmortem(j);
+        finish(&j->err, j);
     } else if (r->history == NULL) {
         respond_without_history(j);
     } else {

@@ -1,11 +1,12 @@
 /* Serves GET /api/v1/report once the engine has authorized the request. A report waits until the
  * pending incident summaries are in the history, and is then computed on the history's query
- * thread, so that it never delays a page. */
+ * thread, so that it never delays a page. GET /api/v1/postmortem is served in the same way. */
 #pragma once
 
 #include "common/daemon/daemon.h"
 
 #define REPORT_PATH "/api/v1/report"
+#define POSTMORTEM_PATH "/api/v1/postmortem"
 
 struct reports;
 
@@ -17,4 +18,4 @@ void reports_stop(struct reports *r);
 void reports_free(struct reports *r);
 
 void reports_record(struct reports *r, const struct engine_output *o, struct now now);
-void reports_serve(struct reports *r, uint64_t request_id, struct str query);
+void reports_serve(struct reports *r, uint64_t request_id, struct str path, struct str query);

@@ -17,6 +17,7 @@ static const struct cli_table *const tables[] = {
     &cli_history,        &cli_explain,         &cli_import,
     &cli_export,         &cli_backup,          &cli_capacity,
     &cli_plan,           &cli_edits,           &cli_report,
+    &cli_postmortem,
 };
 
 int main(int argc, char **argv)

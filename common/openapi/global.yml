@@ -1535,6 +1535,30 @@ paths:
           content: {application/json: {schema: {$ref: "#/components/schemas/Report"}}, text/csv: {schema: *text}}
         400: *error
         404: *error
+  /api/v1/postmortem:
+    get:
+      operationId: getPostmortem
+      tags: [History]
+      summary: Get one timeline for several incidents
+      description: >-
+        Select incidents either by ID, or by a period and teams. A period selects the incidents that were open during it, and only their
+        events within it. Earlier firings of an alert and site outages come from this node's history, so they are missing for times when
+        this node was down.
+      x-permission: view
+      parameters:
+        - {name: incident, in: query, description: An ID or its prefix. Can be repeated., schema: {type: array, items: *text}}
+        - {name: team, in: query, description: Includes the teams below it. Can be repeated., schema: {type: array, items: *text}}
+        - {name: since, in: query, description: The default is 7 days before `until`., schema: *time}
+        - {name: until, in: query, description: The exclusive end of the period. The default is the current time., schema: *time}
+        - {name: time_zone, in: query, description: The time zone for Markdown. The default is set in `global.yml`., schema: *text}
+        - {name: format, in: query, schema: {type: string, enum: [json, markdown], default: json}}
+      responses:
+        <<: *rejections
+        200:
+          description: The timeline.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Postmortem"}}, text/markdown: {schema: *text}}
+        400: *error
+        404: *error
   /api/tocsin/v1/session/device:
     post:
       <<: *public
@@ -1703,6 +1727,44 @@ components:
           description: Durations in seconds, which are null if `count` is 0.
           properties: {count: *integer, median: &seconds {type: integer, nullable: true}, p90: *seconds}
         time_to_resolve: *percentiles
+    Postmortem:
+      type: object
+      required: [v, gaps, incidents, events]
+      properties:
+        v: *v
+        gaps: {type: array, description: Reasons why events may be missing., items: {type: object, properties: {kind: *text, text: *text}}}
+        incidents:
+          type: array
+          items: {type: object, properties: {id: *text, title: *text, team: *text, opened_at: *time, resolved_at: *time}}
+        chart:
+          type: object
+          description: Counts for equal intervals between the first and the last event. Omitted if no site is affected.
+          properties:
+            from: *time
+            interval_ms: *integer
+            sites:
+              type: array
+              items:
+                type: object
+                properties: {site: *text, firing: {type: array, items: *integer}, standby_pages: {type: array, items: *integer}}
+        events:
+          type: array
+          description: Oldest first.
+          items:
+            type: object
+            required: [at, what, label]
+            properties:
+              at: *time
+              what:
+                type: string
+                description: The type of a timeline entry, or `alert firing`, `alert resolved`, `site unreachable` or `site reachable`.
+              label: {type: string, description: The readable form of `what`.}
+              incident: *text
+              title: *text
+              site: *text
+              who: *text
+              text: *text
+              standby: {type: boolean, description: True for a page that an edge sent on standby.}
     Report:
       type: object
       required: [v, team, since, until, time_zone, complete, gaps, summary, bucket, series, teams, people, alerts]

@@ -14,7 +14,7 @@ import { element } from "./page.js";
  * @typedef {{id: string, label: string, series: [string, string], points: Point[]}} Chart
  */
 
-const HEIGHT = 168, ROW_HEIGHT = 34, AXIS_HEIGHT = 24; // In pixels.
+const HEIGHT = 168, LANE_HEIGHT = 48, ROW_HEIGHT = 34, AXIS_HEIGHT = 24; // In pixels.
 const MAX_TICKS = 8, MAX_NARROW_TICKS = 4, MAX_MARKERS = 40;
 const SERIES = ["series-a", "series-b"];
 const KEY_STEPS = new Map([["ArrowLeft", -1], ["ArrowUp", -1], ["ArrowRight", 1], ["ArrowDown", 1], ["Home", -Infinity], ["End", Infinity]]);
@@ -40,7 +40,7 @@ function marker(series, x, y) {
 }
 
 /**
- * @param {Chart} chart
+ * @param {Pick<Chart, "series">} chart
  * @param {"box" | "line"} shape
  */
 function legend({ series }, shape) {
@@ -54,16 +54,16 @@ function legend({ series }, shape) {
  * @param {Point[]} points
  * @param {Scale} scale
  */
-function timeAxes(points, { ticks, top, label }) {
+function timeAxes(points, { ticks, top, label }, height = HEIGHT) {
   const candidates = points.flatMap(({ tick }, i) => tick ? [{ tick, x: percent((i + 0.5) / points.length) }] : []);
   const every = Math.ceil(candidates.length / MAX_TICKS), labeled = candidates.filter((_, i) => i % every === 0);
   return svg("g", { class: "axes" },
     ...ticks.flatMap(value => {
-      const y = HEIGHT * (1 - value / top);
+      const y = height * (1 - value / top);
       return [svg("line", { class: value ? "" : "base", x2: "100%", y1: y, y2: y }), svg("text", { class: "value-tick", x: -8, y: y + 4, "text-anchor": "end" }, label(value))];
     }),
     ...labeled.map(({ tick, x }, i) => svg("g", { class: i % 2 && labeled.length > MAX_NARROW_TICKS ? "minor" : "" },
-      svg("line", { class: "base", x1: x, x2: x, y1: HEIGHT, y2: HEIGHT + 4 }), svg("text", { x, y: HEIGHT + 18, "text-anchor": "middle" }, tick))));
+      svg("line", { class: "base", x1: x, x2: x, y1: height, y2: height + 4 }), svg("text", { x, y: height + 18, "text-anchor": "middle" }, tick))));
 }
 
 /**
@@ -73,8 +73,8 @@ function timeAxes(points, { ticks, top, label }) {
  * @param {boolean} inRows True if the points are arranged from top to bottom.
  * @param {SVGElement[]} drawing
  */
-function plot({ label, series, points }, format, inRows, drawing) {
-  const n = points.length, height = inRows ? n * ROW_HEIGHT : HEIGHT;
+function plot({ label, series, points }, format, inRows, drawing, columnHeight = HEIGHT) {
+  const n = points.length, height = inRows ? n * ROW_HEIGHT : columnHeight;
   const cursor = svg("rect", { class: "cursor", width: inRows ? "100%" : percent(1 / n), height: inRows ? ROW_HEIGHT : height, visibility: "hidden" });
   const tooltip = element("div", { class: "tooltip", role: "status" });
   const box = element("div", { class: "plot", tabindex: "0", role: "application", "aria-roledescription": "chart", "aria-label": `${label}. Use the arrow keys to read the values.` },
@@ -164,4 +164,25 @@ export function barChart(chart) {
   const names = element("ol", { "aria-hidden": "true" }, ...points.map(p => element("li", {}, p.tick)));
   names.style.lineHeight = `${ROW_HEIGHT}px`;
   return element("div", { class: "chart bars", id: chart.id }, legend(chart, "box"), names, plot(chart, v => formatCount(v || 0), true, [axes, ...bars]));
+}
+
+/**
+ * Draws several low charts with the same axes. The first series is drawn as columns, and the second as marks above them.
+ * @param {string} id
+ * @param {Chart["series"]} series
+ * @param {Pick<Chart, "label" | "points">[]} lanes
+ * @returns {HTMLElement}
+ */
+export function laneChart(id, series, lanes) {
+  const top = Math.max(1, ...lanes.map(lane => Math.max(...lane.points.map(p => p.values[0] || 0))));
+  return element("div", { class: "chart lanes", id }, legend({ series }, "box"), ...lanes.flatMap(({ label, points }) => {
+    /** @type {(s: number, i: number, y: number, height: number) => SVGElement} */
+    const box = (s, i, y, height) => svg("rect", { class: SERIES[s] || "", x: percent((i + 0.05) / points.length), width: percent(0.9 / points.length), y, height });
+    const boxes = points.flatMap(({ values: [value, marked] }, i) => {
+      const height = Math.ceil(LANE_HEIGHT * (value || 0) / top);
+      return [...(value ? [box(0, i, LANE_HEIGHT - height, height)] : []), ...(marked ? [box(1, i, -12, 9)] : [])];
+    });
+    const axes = timeAxes(points, { ticks: [0, top], top, label: formatCount }, LANE_HEIGHT);
+    return [element("h3", {}, label), plot({ id, label, series, points }, v => formatCount(v || 0), false, [axes, ...boxes], LANE_HEIGHT)];
+  }));
 }

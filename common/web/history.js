@@ -61,7 +61,7 @@ const EVENTS = {
 // The API names these settings as the user when they cause an action.
 const AUTOMATIC_ACTORS = ["ack_timeout", "reload", "reopen_window", "snooze"];
 
-// tocsinctl uses the same texts (common/cli/history/history_incident_text.c).
+// tocsinctl uses the same texts (global/core/listing/event_text.c).
 const PAGE_REASONS = {
   step: "escalation step",
   ack_ended: "the acknowledgement timed out or was removed",

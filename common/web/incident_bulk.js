@@ -14,6 +14,7 @@ import { banner, button, dialog, field, sentence } from "./ui.js";
 const DONE = { ack: "Acknowledged", snooze: "Snoozed", resolve: "Resolved", reassign: "Reassigned", note: "Added the note to" };
 // These actions skip a suppressed incident, because it would not page when its suppression ends.
 const ANSWERS = new Set(["ack", "snooze", "resolve"]);
+const LINK_ID_LENGTH = 12; // Keeps a link to many incidents short enough for proxies.
 const PARALLEL_REQUESTS = 5; // A browser opens six connections to a node, and refreshes need one of them.
 /** @type {Set<string>} */
 const selected = new Set();
@@ -145,6 +146,8 @@ function actionButtons(incidents, run) {
         incidents.some(i => i.urgency === "low"))),
     ] : []),
     one("note", "Add note", () => noteDialog(incidents)),
+    ...(edge ? [] : [element("a", { class: "button", id: "bulk-timeline",
+      href: `#/postmortem?${new URLSearchParams(incidents.map(i => ["incident", i.id.slice(0, LINK_ID_LENGTH)]))}` }, "View timeline")]),
   ];
 }
 

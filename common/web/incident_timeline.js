@@ -20,7 +20,17 @@ const LOOKS = new Map([
   ["deferred", ["clock", "neutral"]], ["inhibited", ["muted", "neutral"]], ["owner", ["route", "neutral"]],
   ["page refused", ["cross", "critical"]], ["not delivered", ["cross", "critical"]], ["nobody", ["cross", "critical"]],
   ["not told", ["cross", "warning"]], ["exhausted", ["warning", "warning"]],
+  ["alert firing", ["bell", "critical"]], ["alert resolved", ["check", "fine"]],
+  ["site unreachable", ["server", "critical"]], ["site reachable", ["server", "fine"]],
 ]);
+
+/**
+ * @param {string} what
+ * @returns {[import("./icons.js").IconName, import("./ui.js").Tone]}
+ */
+export function eventLook(what) {
+  return LOOKS.get(what) || ["info", "neutral"];
+}
 
 /** @param {Entry} e */
 function eventName(e) {
@@ -51,7 +61,7 @@ function fold(entries) {
 function row({ entry: e, times, since }) {
   const event = eventName(e), who = isTargetEvent(event) ? e.who?.replace(/^(.*?)\//, (_, user) => `${displayName(user)} via `) : e.who && displayName(e.who);
   const text = event !== "paged" ? e.text : e.text && e.text !== "step" && pageReason(e.text);
-  const [shape, tone] = LOOKS.get(e.what) || ["info", "neutral"];
+  const [shape, tone] = eventLook(e.what);
   return element("li", { class: tone }, element("span", { class: "marker" }, icon(shape)),
     element("div", {}, element("span", { class: "text" }, ...eventLabel(event, who, "bdi"), ...(text ? [": ", element("bdi", { class: "remark" }, text)] : [])),
       ...(times > 1 ? [element("small", {}, " ", badge(`${times} times`, "neutral"), " since ", exact(since))] : [])),

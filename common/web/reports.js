@@ -194,8 +194,9 @@ export async function reports(address) {
   }
   const time = timeFormat(report, { ...DATE, year: "numeric", ...TIME });
   const about = element("span", { id: "report-scope" }, team ? `Team ${report.team} and its subteams` : "All teams", `, from ${time(report.since)} to ${time(report.until)} (${report.time_zone})`);
+  const timeline = element("a", { class: "button", href: addressOf("postmortem", { team, since: report.since, until: report.until }) }, icon("clock"), "View timeline");
   return [
-    heading("Reports", { about: [about], actions: [refresh, csvLink(report, "summary", "Summary CSV")] }),
+    heading("Reports", { about: [about], actions: [refresh, timeline, csvLink(report, "summary", "Summary CSV")] }),
     choiceForm(choice, teams, report),
     results("report", ...content(report, choice)),
   ];

@@ -9,6 +9,7 @@ import { incidents } from "./incidents.js";
 import { element } from "./page.js";
 import { people, personView } from "./people.js";
 import { profileView } from "./profile.js";
+import { postmortem } from "./postmortem.js";
 import { reports } from "./reports.js";
 import { schedule } from "./schedule.js";
 import { schedules } from "./schedules.js";
@@ -57,6 +58,8 @@ const ROUTES = [
   { name: "people", tier: "global", render: a => a.id ? personView(a.id) : people(a.asked) },
 
   { name: "profile", tier: "global", render: a => profileView(a.id) },
+
+  { name: "postmortem", tier: "global", refreshes: false, render: a => postmortem(a.asked) },
 
   { name: "reports", tier: "global", refreshes: false, render: a => reports(a.asked) },
 

@@ -31,7 +31,7 @@ COMPONENTS = {
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "
                              "incident firings paging inhibition rosters "
                              "handover lifecycle standby health status federation webhooks preview report listing directory access "
-                             "profiles schedules editors edits_api api .")),
+                             "postmortem profiles schedules editors edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),

@@ -13,7 +13,8 @@ from released import Release
 OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and caller not in TOKENS[1:]]
 # The routes that bb1f43ce does not have.
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
-                 r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/senders/|^edge \w+ /(v2|generic|webhooks)/"
+                 r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/postmortem$"
+                 r"|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
 # The routes that were added in dcfee7e4.
 LATE_ROUTES = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",

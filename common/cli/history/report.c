@@ -1,9 +1,9 @@
 /* Implements "tocsinctl report". */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
+#include "common/cli/history/period_args.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
-#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/core/report/csv.h"
 
@@ -148,25 +148,9 @@ static void warn_of_gaps(const struct json_view *report)
 
 static int make_path(const struct cli_args *a, struct buf *path, struct err *err)
 {
-    static const char *const times[] = {"since", "until"};
-
     buf_add_str(path, STR("/api/v1/report?format=json"));
-    for (size_t n = 0; n < ARRAY_SIZE(times); n++) {
-        struct time_context context = {.flag = times[n],
-                                       .zone = cli_get_given(a, "time-zone"),
-                                       .past = true,
-                                       .now_wall_ms = clock_wall_ms()};
-        struct go_time t;
-
-        if (cli_get_given(a, times[n]) == NULL)
-            continue;
-        if (time_arg(&context, str_from(cli_get_given(a, times[n])), &t, err) < 0)
-            return err_wrap(err, "--%s", times[n]);
-        buf_add_fmt(path, "&%s=%s", times[n], cli_timestamp(time_wall_ms(t)));
-    }
     cli_path_add_param(path, "team", cli_get_given(a, "team"));
-    cli_path_add_param(path, "time_zone", cli_get_given(a, "time-zone"));
-    return 0;
+    return period_add_params(a, path, err);
 }
 
 static int check_options(const struct cli_args *a, struct err *err)

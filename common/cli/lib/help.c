@@ -100,7 +100,7 @@ static const struct {
     {"Alerts and silences", "alert silence maintenance heartbeats sender"},
     {"Incidents", "incidents digest"},
     {"Teams and on-call schedules",
-     "teams oncall schedule people profile test-page simulate plan report"},
+     "teams oncall schedule people profile test-page simulate plan report postmortem"},
     {"Status and troubleshooting",
      "status explain history audit duplicates latency compare-paging sites standby cluster"},
     {"Setup and configuration", "init check-config config config-reference config-schema template "

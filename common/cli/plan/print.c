@@ -1,5 +1,6 @@
 #include "common/cli/plan/print.h"
 
+#include "common/base/text/markdown.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/terminal.h"
 
@@ -40,33 +41,6 @@ static void print_text_table(enum report_part part, const struct str_list *p, si
 
 /* ---- Markdown ---- */
 
-/* A code span is the only construct in which GitHub and GitLab interpret nothing, not even mentions
- * and links. Its delimiter must be longer than any run of backticks inside it. */
-static void add_code_span(struct buf *b, struct str text, bool in_table)
-{
-    size_t longest = 0;
-    struct str padding;
-
-    for (size_t i = 0, run = 0; i < text.n; i++) {
-        run = text.p[i] == '`' ? run + 1 : 0;
-        longest = run > longest ? run : longest;
-    }
-    padding = longest > 0 || text.n == 0 ? STR(" ") : STR_EMPTY;
-    for (size_t i = 0; i <= longest; i++)
-        buf_add_char(b, '`');
-    buf_add_str(b, padding);
-    for (size_t i = 0; i < text.n; i++) {
-        /* A bar ends a cell even inside a code span, and renderers disagree about the meaning of
-         * a backslash before an escaped bar. A space keeps the two apart. */
-        if (in_table && text.p[i] == '|')
-            buf_add_str(b, i > 0 && text.p[i - 1] == '\\' ? STR(" \\") : STR("\\"));
-        buf_add_char(b, text.p[i]);
-    }
-    buf_add_str(b, padding);
-    for (size_t i = 0; i <= longest; i++)
-        buf_add_char(b, '`');
-}
-
 static void print_markdown_row(struct str row, bool in_table)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -76,7 +50,7 @@ static void print_markdown_row(struct str row, bool in_table)
             struct str rest = str_sub(row, i + 1, row.n);
             size_t n = str_find_char(rest, QUOTE_CLOSE);
 
-            add_code_span(&b, str_sub(rest, 0, n), in_table);
+            markdown_add_code_span(&b, str_sub(rest, 0, n), in_table);
             i += n + 1;
         } else {
             buf_add_str(&b, row.p[i] == '\t' ? STR(" | ") : str_sub(row, i, i + 1));

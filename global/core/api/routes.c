@@ -194,6 +194,7 @@ static const struct route_row {
     ROUTE("GET", "/api/tocsin/v1/history", VIEW, "history.query", 0, by_daemon),
     ROUTE("GET", "/api/v1/history", VIEW, "history.query", 0, by_daemon),
     ROUTE("GET", "/api/v1/report", VIEW, "report.show", 0, by_daemon),
+    ROUTE("GET", "/api/v1/postmortem", VIEW, "history.query", 0, by_daemon),
     ROUTE("GET", "/api/tocsin/v1/audit", ADMIN, "audit.query", 0, by_daemon),
     ROUTE("POST", "/-/reload", RELOAD, "config.reload", 0, by_daemon),
     ROUTE("GET", "/metrics", METRICS, "metrics.show", 0, metrics_show),

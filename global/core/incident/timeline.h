@@ -1,7 +1,7 @@
 /* Records the timeline of an incident, which is the ordered list of its events.
  *
  * Each node stores the events that it causes or observes, and replicates them in its mirrors
- * (timeline_mirror.c). The API merges the entries of all nodes (api/timeline_merge.c), so every
+ * (timeline_mirror.c). The API merges the entries of all nodes (listing/timeline_merge.c), so every
  * node shows the same timeline. */
 #pragma once
 

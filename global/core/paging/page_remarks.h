@@ -9,3 +9,5 @@
 #define PAGE_REMARK_USER \
     ", for user " /* Ends the text of a standby page, followed by the name. \
                    */
+/* Starts the key of a standby page, followed by the site. The entry is deduplicated by its ID. */
+#define PAGE_KEY_SITE "site/"

@@ -124,18 +124,27 @@ static void add_unreachable(const struct global *g, struct report_request *r)
     }
 }
 
+int report_request_begin(const struct global *g, struct str query, struct report_request *ret,
+                         struct http_params *ret_params, struct err *err)
+{
+    *ret = (struct report_request){.arena = arena_new(0),
+                                   .config = global_config_ref(node_config(g)),
+                                   .now_wall_ms = node_now(g).wall_ms};
+    *ret_params = http_query_parse(arena_str(ret->arena, query), ret->arena);
+    if (read_period(ret_params, ret, err) < 0 ||
+        read_time_zone(g, http_param_get(ret_params, "time_zone"), ret, err) < 0)
+        return err->code;
+    add_unreachable(g, ret);
+    return 0;
+}
+
 int report_request_read(const struct global *g, struct str query, struct report_request *ret,
                         struct err *err)
 {
     struct http_params params;
     struct str team;
 
-    *ret = (struct report_request){.arena = arena_new(0),
-                                   .config = global_config_ref(node_config(g)),
-                                   .now_wall_ms = node_now(g).wall_ms};
-    params = http_query_parse(arena_str(ret->arena, query), ret->arena);
-    if (read_period(&params, ret, err) < 0 || read_format(&params, ret, err) < 0 ||
-        read_time_zone(g, http_param_get(&params, "time_zone"), ret, err) < 0)
+    if (report_request_begin(g, query, ret, &params, err) < 0 || read_format(&params, ret, err) < 0)
         return err->code;
     team = http_param_get(&params, "team");
     ret->team = team.n > 0 ? global_config_find_team(ret->config, team) : ret->config->root;
@@ -145,7 +154,6 @@ int report_request_read(const struct global *g, struct str query, struct report_
     ret->overrides.v =
         arena_copy(ret->arena, ret->overrides.v, ret->overrides.n * sizeof(struct override));
     ret->served = served_shifts_copy(g, ret->since_wall_ms, ret->until_wall_ms, ret->arena);
-    add_unreachable(g, ret);
     return 0;
 }
 

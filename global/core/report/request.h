@@ -2,6 +2,7 @@
  * can then run on another thread while the node keeps changing. */
 #pragma once
 
+#include "common/core/api/http_params.h"
 #include "global/core/config/config.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/served_shifts.h"
@@ -35,6 +36,10 @@ struct report_request {
  * report_request_clear afterwards, even on failure. Both must run on the node's thread. */
 MUST_CHECK int report_request_read(const struct global *g, struct str query,
                                    struct report_request *ret, struct err *err);
+/* Like report_request_read, but reads only the period and the time zone. */
+MUST_CHECK int report_request_begin(const struct global *g, struct str query,
+                                    struct report_request *ret, struct http_params *ret_params,
+                                    struct err *err);
 void report_request_clear(struct report_request *r);
 
 /* Returns the end of the period, or the current time if that is earlier. */

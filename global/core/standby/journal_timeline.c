@@ -61,8 +61,8 @@ static void backdate(struct global *g, struct incident *i, int64_t event_wall_ms
     incident_changed(g, i);
 }
 
-static void add_page_entry(struct global *g, struct incident *i, struct standby_reported_page *p,
-                           struct out *out)
+static void add_page_entry(struct global *g, struct incident *i, const struct site *site,
+                           struct standby_reported_page *p, struct out *out)
 {
     p->in_timeline = true;
     backdate(g, i, p->page.at_wall_ms);
@@ -83,6 +83,7 @@ static void add_page_entry(struct global *g, struct incident *i, struct standby_
                     : "",
                 p->page.user[0] != '\0' ? PAGE_REMARK_USER : "", p->page.user),
             .id = str_from(p->page.id),
+            .key = arena_fmt(out_arena(out), PAGE_KEY_SITE "%s", site->name),
             .shown_id =
                 strcmp(p->page.shown_id, i->id) == 0 ? STR_EMPTY : str_from(p->page.shown_id)});
     incident_changed(g, i);
@@ -125,7 +126,8 @@ static void add_notes_and_ack(struct global *g, struct incident *i, const struct
         standby_timeline_add_ack(g, i, d, out);
 }
 
-static void add_report_pages(struct global *g, struct standby_report *d, struct out *out)
+static void add_report_pages(struct global *g, const struct site *site, struct standby_report *d,
+                             struct out *out)
 {
     struct incident *last = NULL;
     struct member *m = d->member;
@@ -136,7 +138,7 @@ static void add_report_pages(struct global *g, struct standby_report *d, struct 
         if (i == NULL && !p->in_timeline && m != NULL)
             i = m->incident != NULL ? m->incident : incident_for_resolved_member(g, m, out);
         if (i != NULL && !p->in_timeline)
-            add_page_entry(g, i, p, out);
+            add_page_entry(g, i, site, p, out);
         last = i != NULL ? i : last;
     }
     if (last == NULL && m != NULL)
@@ -160,7 +162,7 @@ static void add_site_pages(struct global *g, struct site *site, struct out *out)
         }
     }
     HASH_ITER (hh, site->standby, d, next)
-        add_report_pages(g, d, out);
+        add_report_pages(g, site, d, out);
 }
 
 int64_t standby_timeline_run(struct global *g, struct out *out)

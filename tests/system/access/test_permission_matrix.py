@@ -20,7 +20,7 @@ ACTIVITIES = {
     "signed": r"POST .*/(pagerduty|twilio|ntfy|slack|telegram)|GET /calendar.ics",
     "own login": r"GET /api/tocsin/v1/login|(POST|DELETE) .*/session",
     "read": r"GET /api/(tocsin/)?v[12]/(incidents|heartbeats|oncall|schedules.*|shifts|silence.*|sites|team-files|teams|alerts.*|status"
-            r"|teams/.*|team-tree|incident-counts|me|receivers|labels|node|targets|files|history|report|openapi.json)"
+            r"|teams/.*|team-tree|incident-counts|me|receivers|labels|node|targets|files|history|report|postmortem|openapi.json)"
             r"|GET /api/v1/(standby|full-names|users|users/[^/]*|users/.*/profile)"
             r"|GET .*/(senders/alerts|overrides|substitutes|test-page)|.*/GetStatus|POST .*/(simulate|test-page.*)|.*/tests/.*",
     "read incident": rf"GET {INCIDENT}|GET /api/v1/digests/.*",

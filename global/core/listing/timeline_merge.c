@@ -1,6 +1,6 @@
 /* Sorts, deduplicates and truncates the timeline entries of all nodes. The result depends only on
  * replicated data, so every node returns the same timeline. */
-#include "global/core/api/timeline_merge.h"
+#include "global/core/listing/timeline_merge.h"
 
 #include "common/base/arrays.h"
 #include "common/base/json/json_output.h"
@@ -214,10 +214,10 @@ static void add_entry(struct json_writer *w, const struct gathered_entry *e)
     json_close_object(w);
 }
 
-void timeline_view(struct json_writer *w, const struct global *g, const struct incident *i)
+struct gathered_entries timeline_merge(const struct global *g, const struct incident *i,
+                                       struct arena *a)
 {
     struct gathered_entries all = {0};
-    struct arena *a CLEARED_ARENA = arena_new(0);
 
     timeline_gather(g, i, a, &all);
     add_missing_actions(i, a, &all);
@@ -230,6 +230,14 @@ void timeline_view(struct json_writer *w, const struct global *g, const struct i
     remove_dropped(&all);
     move_opened_first(i, &all);
     truncate_entries(&all);
+    return all;
+}
+
+void timeline_view(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct gathered_entries all = timeline_merge(g, i, a);
+
     json_key_array(w, "timeline");
     VEC_EACH (&all, const struct gathered_entry, e)
         add_entry(w, e);

@@ -1,0 +1,118 @@
+/* Keeps the events of a postmortem in order, and counts the alerts of each site over time. */
+#include "common/base/arrays.h"
+#include "common/base/vec.h"
+#include "global/core/postmortem/postmortem.h"
+
+void postmortem_add_event(struct postmortem *p, struct postmortem_event e)
+{
+    struct arena *a = p->request->arena;
+
+    e.what = arena_str(a, e.what);
+    e.site = arena_str(a, e.site);
+    e.who = arena_str(a, e.who);
+    e.text = arena_str(a, e.text);
+    e.position = p->events.n;
+    *ARENA_PUSH(a, &p->events) = e;
+}
+
+void postmortem_add_gap(struct postmortem *p, const char *kind, struct str text)
+{
+    report_request_add_gap(p->request, (struct report_gap){kind, text, 0, TIME_NEVER});
+}
+
+static struct postmortem_site *find_site(const struct postmortem *p, struct str name)
+{
+    VEC_EACH (&p->sites, struct postmortem_site, s) {
+        if (str_eq(s->name, name))
+            return s;
+    }
+    return NULL;
+}
+
+static void collect_sites(struct postmortem *p)
+{
+    VEC_EACH (&p->events, const struct postmortem_event, e) {
+        if (e->incident != NULL && e->site.n > 0 && find_site(p, e->site) == NULL)
+            *ARENA_PUSH(p->request->arena, &p->sites) = (struct postmortem_site){.name = e->site};
+    }
+    if (p->sites.n > 0)
+        qsort(p->sites.v, p->sites.n, sizeof(*p->sites.v), order_by_str);
+}
+
+/* Returns when the last incident was resolved, or TIME_NEVER. */
+static int64_t last_resolve(const struct postmortem *p)
+{
+    int64_t wall_ms = 0;
+
+    for (size_t n = 0; n < p->incidents_n; n++)
+        wall_ms = max_i64(wall_ms, p->incidents[n].resolved_wall_ms);
+    return wall_ms;
+}
+
+static bool is_relevant(const struct postmortem *p, const struct postmortem_event *e)
+{
+    if (e->at_wall_ms < p->request->since_wall_ms || e->at_wall_ms >= p->request->until_wall_ms)
+        return false;
+    if (e->incident != NULL)
+        return true;
+    return find_site(p, e->site) != NULL && e->at_wall_ms >= p->incidents[0].opened_wall_ms &&
+           e->at_wall_ms <= last_resolve(p);
+}
+
+static int by_time(const void *left, const void *right)
+{
+    const struct postmortem_event *a = left, *b = right;
+
+    if (a->at_wall_ms != b->at_wall_ms)
+        return COMPARE(a->at_wall_ms, b->at_wall_ms);
+    return COMPARE(a->position, b->position);
+}
+
+/* Returns -1 for a time before the chart. */
+static int64_t interval_of(const struct postmortem *p, int64_t wall_ms)
+{
+    return wall_ms < p->from_wall_ms ? -1 : (wall_ms - p->from_wall_ms) / p->interval_ms;
+}
+
+static void count(struct postmortem *p)
+{
+    int64_t n = 0;
+
+    VEC_EACH (&p->firings, const struct postmortem_firing, f) {
+        struct postmortem_site *s = find_site(p, f->site);
+        int64_t last = min_i64(interval_of(p, f->until_wall_ms), POSTMORTEM_INTERVALS - 1);
+
+        /* An alert counts once in an interval, however often it fires. */
+        for (n = max_i64(interval_of(p, f->from_wall_ms), f->is_repeat ? n : 0);
+             s != NULL && n <= last; n++)
+            s->firing[n]++;
+    }
+    VEC_EACH (&p->events, const struct postmortem_event, e) {
+        struct postmortem_site *s = e->on_standby ? find_site(p, e->site) : NULL;
+
+        if (s != NULL)
+            s->standby_pages[interval_of(p, e->at_wall_ms)]++;
+    }
+}
+
+void postmortem_arrange(struct postmortem *p)
+{
+    size_t kept = 0;
+
+    postmortem_derive_firings(p);
+    collect_sites(p);
+    VEC_EACH (&p->events, const struct postmortem_event, e) {
+        if (is_relevant(p, e))
+            p->events.v[kept++] = *e;
+    }
+    p->events.n = kept;
+    if (kept == 0) {
+        p->sites.n = 0;
+        return;
+    }
+    qsort(p->events.v, kept, sizeof(*p->events.v), by_time);
+    p->from_wall_ms = p->events.v[0].at_wall_ms;
+    p->interval_ms =
+        (p->events.v[kept - 1].at_wall_ms - p->from_wall_ms) / POSTMORTEM_INTERVALS + 1;
+    count(p);
+}
