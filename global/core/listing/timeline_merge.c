@@ -82,6 +82,19 @@ static void drop_duplicate_copies(const struct gathered_entries *all)
     }
 }
 
+/* Returns whether the node opened and resolved the incident in one step, which it does to record
+ * alerts that were resolved on standby. */
+static bool opens_resolved(const struct gathered_entries *all, const struct gathered_entry *e)
+{
+    if (!str_eq_c(e->event.what, "opened"))
+        return false;
+    for (const struct gathered_entry *later = e + 1; later < all->v + all->n; later++) {
+        if (str_eq(later->node, e->node) && str_eq_c(later->event.what, "resolved"))
+            return later->event.at_wall_ms == e->event.at_wall_ms;
+    }
+    return false;
+}
+
 /* Drops entries that repeat the current open or resolved state, because each node records these
  * transitions independently. A manual resolve is kept unless it repeats one by the same user. */
 static void drop_repeated_states(const struct gathered_entries *all)
@@ -92,6 +105,10 @@ static void drop_repeated_states(const struct gathered_entries *all)
     VEC_EACH (all, struct gathered_entry, e) {
         struct str what = e->event.what;
 
+        if (state == RESOLVED && opens_resolved(all, e)) {
+            drop(e);
+            continue;
+        }
         if (str_eq_c(what, "resolved") || str_eq_c(what, "superseded"))
             next = RESOLVED;
         else if (str_eq_c(what, "reopened") || str_eq_c(what, "opened"))
