@@ -1845,6 +1845,7 @@ components:
         description: *text
         labels: *labels
         alarm_labels: *labels
+        alarm_summary: *text
         members:
           type: array
           description: Up to 1,000 entries, with one entry for each edge that reports an alert.

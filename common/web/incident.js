@@ -28,7 +28,7 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
  *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, viewed?: string, called?: boolean, may_return?: boolean,
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
  *   standby?: boolean, escalation?: import("./incident_path.js").Escalation, denied?: Record<string, string>, alarm_labels?: Record<string, string>,
- *   timeline_left_out?: number, given_to?: string, paged_by?: string,
+ *   timeline_left_out?: number, given_to?: string, paged_by?: string, alarm_summary?: string,
  *   unreachable?: import("./outage_notice.js").Unreachable, cut_off?: string[], unreachable_node?: string,
  *   responders?: {whom: string, name: string, by: string, waits: boolean}[]}} Incident
  */
@@ -61,7 +61,7 @@ export function fullTitle(i) {
 
 /**
  * Returns the incident's summary text, taken from the first alert that has a summary or description. An incident about
- * tocsin itself gets its text from SYSTEM_EXPLANATIONS.
+ * tocsin itself gets its text from SYSTEM_EXPLANATIONS, or else from its alarm.
  * @param {Incident} i
  * @returns {string}
  */
@@ -69,7 +69,7 @@ function summary(i) {
   if (i.created_by) return `Created by ${displayName(i.created_by)}${i.description ? `: ${i.description}` : "."}`;
   const described = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
   if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
-  return described ? described.annotations.summary || described.annotations.description || "" : "";
+  return described ? described.annotations.summary || described.annotations.description || "" : i.alarm_summary ?? "";
 }
 
 /**

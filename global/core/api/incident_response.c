@@ -363,6 +363,12 @@ static void add_manual(struct json_writer *w, const struct system_alert *s)
     labels_put_json(w, "labels", s->labels);
 }
 
+static void add_alarm(struct json_writer *w, const struct system_alert *alarm)
+{
+    labels_put_json(w, "alarm_labels", alarm->labels);
+    json_put_nonempty(w, "alarm_summary", alarm->summary);
+}
+
 void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i,
                            struct str user)
 {
@@ -374,7 +380,7 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     if (system_alert_is_manual(i->system))
         add_manual(w, i->system);
     else if (i->system != NULL)
-        labels_put_json(w, "alarm_labels", i->system->labels);
+        add_alarm(w, i->system);
     add_next(w, g, i);
     add_escalates_to(w, g, i, user);
     escalation_forecast_put(w, g, i);

@@ -183,6 +183,7 @@ def test_an_edit_wins_over_a_changed_file_with_an_alarm(c, fix):
     alarm = wait_for("the alarm", PATIENCE_S, lambda: c.alarms("TocsinEditConflict"))[0]
     assert (alarm["team"], alarm["urgency"]) == ("db", "low")
     assert "omits dan" in alarm["summary"]
+    assert any("omits dan" in c.ask(node, f"/api/v1/incidents/{alarm['id']}")[1].get("alarm_summary", "") for node in c.globals)
     assert "\ntocsin_global_edit_conflicts 1\n" in c.ask("g2", "/metrics")[1]
     c.edit(*fix)
     wait_for("the alarm to resolve", PATIENCE_S, lambda: not c.alarms("TocsinEditConflict"))
