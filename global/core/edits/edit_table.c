@@ -10,6 +10,7 @@ struct edit_table {
     struct stored_edit *by_key, *last;
     uint64_t sequence, digest;
     bool has_changed;
+    struct global_config *prepared; /* Borrowed. See edit_table_set_prepared. */
     uint64_t changes, overruled;
 };
 
@@ -176,6 +177,11 @@ bool edit_table_has_changed(const struct global *g)
     return table(g)->has_changed;
 }
 
+void edit_table_set_prepared(struct global *g, struct global_config *c)
+{
+    table(g)->prepared = c;
+}
+
 struct global_config *edit_table_apply(struct global *g, struct global_config *c)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -185,6 +191,8 @@ struct global_config *edit_table_apply(struct global *g, struct global_config *c
     if (node_context(g)->dry_run) /* Its configuration already has the edits. */
         return global_config_ref(c);
     table(g)->has_changed = false;
+    if (table(g)->prepared != NULL)
+        return global_config_ref(table(g)->prepared);
     for (const struct stored_edit *e = table(g)->by_key; e != NULL; e = e->hh.next) {
         if (e->record.is_setting)
             v[n++] = &e->record.edit;

@@ -40,6 +40,9 @@ bool edit_table_merge(struct global *g, struct str text, struct out *out);
 
 /* Returns whether a setting has changed since the last edit_table_apply. */
 bool edit_table_has_changed(const struct global *g);
+/* Until this is called with NULL, edit_table_apply returns `c`, which must have the current files
+ * and exactly the table's edits. */
+void edit_table_set_prepared(struct global *g, struct global_config *c);
 /* Returns a new reference to the files of `c` with all edits. */
 struct global_config *edit_table_apply(struct global *g, struct global_config *c);
 

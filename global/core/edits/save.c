@@ -42,7 +42,10 @@ int edit_prepare(struct global *g, const struct edit_change *change, struct glob
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct stored_edit *current = edit_table_find(g, edit_key_text(change->key, a));
-    const struct edit e = {.key = change->key, .value = change->value, .author = change->who.user};
+    const struct edit e = {.key = change->key,
+                           .value = change->value,
+                           .author = change->who.user,
+                           .wall_ms = node_now(g).wall_ms};
     int status = check_node(g, change, err);
 
     *ret = NULL;
@@ -147,8 +150,20 @@ static void answer_later(struct global *g, const struct edit_record *r, uint64_t
 
 /* ---- saving ---- */
 
-void edit_commit(struct global *g, const struct edit_change *change, uint64_t request_id,
-                 struct out *out)
+/* Applying all edits again would double the time for which a save delays pages. */
+static bool is_reusable(const struct global *g, const struct edit_change *change,
+                        const struct global_config *candidate)
+{
+    const struct applied_edit *e = config_find_edit(candidate, change->key);
+
+    if (edit_table_has_changed(g)) /* The candidate lacks edits that have just arrived. */
+        return false;
+    /* A check may have normalized the value. */
+    return str_eq(change->value, e != NULL ? e->edit.value : STR_EMPTY);
+}
+
+void edit_commit(struct global *g, const struct edit_change *change,
+                 struct global_config *candidate, uint64_t request_id, struct out *out)
 {
     struct global_config *before = node_config(g); /* It stays valid until the step ends. */
     struct arena *a = out_arena(out);
@@ -163,6 +178,8 @@ void edit_commit(struct global *g, const struct edit_change *change, uint64_t re
                  .file_hash = config_setting_hash(config_of_files(before), change->key, a)}};
     const struct stored_edit *previous = edit_table_find(g, r.key);
 
+    if (is_reusable(g, change, candidate))
+        edit_table_set_prepared(g, candidate);
     edit_record_follow(&r, previous != NULL ? &previous->record : NULL, a);
     (void)edit_table_merge(g, edit_record_text(&r, a), out);
     out_audit(out, &(struct audit_entry){.request_id = request_id,
@@ -175,6 +192,7 @@ void edit_commit(struct global *g, const struct edit_change *change, uint64_t re
     if (request_id != 0)
         answer_later(g, &r, request_id, out);
     node_events(g)->on_edits_changed(g, true, out);
+    edit_table_set_prepared(g, NULL);
     if (change->on_stored != NULL)
         change->on_stored(g, &r.edit, before, out);
 }

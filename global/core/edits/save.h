@@ -22,6 +22,7 @@ struct edit_change {
 int edit_prepare(struct global *g, const struct edit_change *change, struct global_config **ret,
                  struct err *err);
 /* Activates, stores, audits and replicates a change that edit_prepare has accepted in this engine
- * step. The request is answered later with 200, 202 or 503, unless `request_id` is 0. */
-void edit_commit(struct global *g, const struct edit_change *change, uint64_t request_id,
-                 struct out *out);
+ * step, with the result `candidate`. The request is answered later with 200, 202 or 503, unless
+ * `request_id` is 0. */
+void edit_commit(struct global *g, const struct edit_change *change,
+                 struct global_config *candidate, uint64_t request_id, struct out *out);

@@ -87,7 +87,7 @@ static void try_change(struct global *g, struct edit_attempt *attempt, struct ou
     }
     attempt->candidate = candidate;
     if (check == NULL || check(g, attempt, out))
-        edit_commit(g, &attempt->change, attempt->request->id, out);
+        edit_commit(g, &attempt->change, candidate, attempt->request->id, out);
     global_retire_config(g, candidate);
 }
 

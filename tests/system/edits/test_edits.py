@@ -189,6 +189,12 @@ def test_an_edit_wins_over_a_changed_file_with_an_alarm(c, fix):
     wait_for("the alarm to resolve", PATIENCE_S, lambda: not c.alarms("TocsinEditConflict"))
 
 
+def test_the_saving_node_and_its_peer_show_the_same_edit(c):
+    for setting, value in ((LAYERS, rotation("cat")), (PHONE, "+49 151 7777-7777")):
+        c.set(setting, value)
+        assert c.setting(setting, "g1") == c.setting(setting, "g2")
+
+
 def test_removed_names_never_break_paging(c):
     c.set(LAYERS, rotation("cat", "dan"))
     c.set("team/db/escalation", policy({"receiver": "chat"}, {"user": "dan"}, {"user": "cat"}))
