@@ -108,6 +108,8 @@ struct str edit_describe_conflict(const struct global_config *c, const struct ap
                     b.n > 0 ? " " : "", edit_key_phrase(key, a).p, e->edit.author.p);
         add_difference(&b, " The edit omits ", in_file, edited);
         add_difference(&b, " The edit retains ", edited, in_file);
+        if (key.kind == EDIT_TEAM && global_config_find_team(c, key.name)->policy->trial)
+            buf_add_fmt(&b, " The edit is a trial policy, which wakes no one.");
     }
     return buf_take(&b, a);
 }

@@ -69,7 +69,8 @@ static void check_trials(struct answer *t)
     if (n > TRIAL_TEAMS_NAMED_MAX)
         buf_add_fmt(&names, " and %zu more", n - TRIAL_TEAMS_NAMED_MAX);
     findings_add(&t->f, CHECK_ONCALL, CHECK_WARNING,
-                 "Restore each team's escalation_policy before you disconnect its old pager.",
+                 "Restore each team's escalation_policy, and reset any edit of it, before you "
+                 "disconnect its old pager.",
                  "A trial policy, which wakes no one, applies to %s %s.", n == 1 ? "team" : "teams",
                  names.p);
 }

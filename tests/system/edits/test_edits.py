@@ -189,6 +189,12 @@ def test_an_edit_wins_over_a_changed_file_with_an_alarm(c, fix):
     wait_for("the alarm to resolve", PATIENCE_S, lambda: not c.alarms("TocsinEditConflict"))
 
 
+def test_the_plan_warns_of_an_edit_that_outlasts_a_trial(c):
+    c.set("team/db/escalation", policy({"receiver": "chat"}) | {"trial": True})
+    c.files["db/team.yml"]["escalation_policies"][0] |= policy({"user": "ann"})
+    assert "The edit is a trial policy, which wakes no one." in c.plan()
+
+
 def test_the_saving_node_and_its_peer_show_the_same_edit(c):
     for setting, value in ((LAYERS, rotation("cat")), (PHONE, "+49 151 7777-7777")):
         c.set(setting, value)
