@@ -210,6 +210,7 @@ def test_twilio_delivers_the_code_and_a_reply_counts_for_the_paged_user(w):
     assert status == 200 and get(w, f"incidents/{incident}").get("acked_by") == "carol", answer
     assert reset(w, "carol/contacts.mobile", USER).status == 200
     wait_for("the notice", PATIENCE_S, lambda: "changed the mobile contact" in str(w.twilio.said()))
+    assert "contacts.mobile" not in str(w.twilio.said()), "The notice must not list labels, as an alert does."
 
 
 def test_a_user_stays_reachable(w):

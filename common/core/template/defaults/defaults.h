@@ -16,7 +16,7 @@
 
 /* Tests for a notice to a user, whose alert name is the complete subject. */
 #define IS_USER_NOTICE \
-    "eq .NotificationReason \"on call\" \"no answer\" \"standby acknowledgement\""
+    "eq .NotificationReason \"on call\" \"no answer\" \"standby acknowledgement\" \"edit\""
 #define IF_DIGEST "{{ if .Digest }}"
 
 /* clang-format off */
