@@ -164,12 +164,15 @@ static void add_message(struct global *g, const struct message *like, void *conf
 {
     struct message *m = xcalloc(1, sizeof(*m));
     int64_t at_ms = node_now(g).mono_ms + (like->test != NULL ? 0 : TEST_PAGE_INTERVAL_MS);
+    /* The status check must not attribute the result to the address that receives pages. */
+    const char *suffix =
+        like->test != NULL && like->test->is_for_new_contact ? " (new address)" : "";
 
     *m = *like;
     outbox_add(outbox(g), &m->outgoing, m->person->user.name);
     outbox_bind(outbox(g), &m->outgoing, config,
-                arena_fmt(out_arena(out), STR_FMT "/" STR_FMT, STR_ARG(m->person->user.name),
-                          STR_ARG(m->receiver->name)),
+                arena_fmt(out_arena(out), STR_FMT "/" STR_FMT "%s", STR_ARG(m->person->user.name),
+                          STR_ARG(m->receiver->name), suffix),
                 to, out_arena(out));
     m->outgoing.attempt.deadline_mono_ms =
         at_ms + (m->test != NULL ? TEST_PAGE_WAIT_MS : RESOLVE_GIVE_UP_MS);

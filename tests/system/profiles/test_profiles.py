@@ -241,6 +241,12 @@ def test_colleagues_see_only_visible_contacts(w):
     assert re.search(r"carol +Carol Meyer +storage \(on call\) +\+491715550103", ctl(w, "bob", "people", "l meyer"))
 
 
+def test_a_mistyped_address_does_not_fail_the_status_check(w):
+    assert not send_code(w, "alice", "pager", "typo").body["results"][0]["accepted"]
+    report = w.tocsinctl("status", check=False).stdout
+    assert "Receivers" in report and "alice/broken" not in report
+
+
 def test_tocsinctl(w):
     ctl(w, "bob", "profile", "set", "full_name", "Bob Ó Sé")
     assert "Mars" in ctl(w, "bob", "profile", "set", "time_zone", "Mars/Base", status=1)
