@@ -203,6 +203,15 @@ paths:
                   v: *integer
                   site: *text
                   active: {type: boolean, description: Whether the edge is on standby.}
+                  drill: &drill
+                    type: object
+                    description: The latest standby drill, if any. The last confirmation may be for an earlier drill.
+                    required: [sent_at, confirmed]
+                    properties:
+                      sent_at: {type: string, format: date-time}
+                      confirmed: {type: boolean}
+                      last_confirmed_at: {type: string, format: date-time}
+                      last_confirmed_by: *text
                   roster:
                     type: object
                     required: [state]
@@ -232,6 +241,50 @@ paths:
                               user: *text
                               skipped: {type: string, description: Why the recipient would not be paged.}
         404: *error
+  /api/v1/standby/drill:
+    post:
+      operationId: sendDrill
+      tags: [Incidents on standby]
+      summary: Send a test page to the first standby step that has recipients
+      description: An edge sends one drill per minute, to at most 32 recipients. The site does not have to be on standby.
+      x-permission: respond
+      responses:
+        <<: *rejections
+        200:
+          description: The result of each page.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [step, results]
+                properties:
+                  v: *integer
+                  step: *integer
+                  results:
+                    type: array
+                    items: {type: object, properties: {user: *text, receiver: *text, integration: *text, accepted: *boolean, error: *text}}
+        409: *error
+        429: *error
+  /api/v1/standby/drill/confirm:
+    post:
+      operationId: confirmDrill
+      tags: [Incidents on standby]
+      summary: Confirm the latest drill with the code in its page
+      description: The confirmation names the recipient of the code. A code is valid for 48 hours.
+      x-permission: respond
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [code], properties: {code: *text}}
+      responses:
+        <<: *rejections
+        200:
+          description: The drill is confirmed.
+          content:
+            application/json:
+              schema: {type: object, required: [drill], properties: {v: *integer, drill: *drill}}
+        400: *error
   /api/v1/incidents:
     get:
       operationId: listIncidents

@@ -1021,7 +1021,21 @@ paths:
                     type: array
                     items:
                       type: object
-                      properties: {site: *text, group: *text, paging_node: *text, probe_ms: {type: integer}, edges: *checked_nodes}
+                      properties:
+                        site: *text
+                        group: *text
+                        paging_node: *text
+                        probe_ms: {type: integer}
+                        edges: *checked_nodes
+                        drill:
+                          type: object
+                          description: The latest standby drill, if any. The last confirmation may be for an earlier drill.
+                          required: [sent_at, confirmed]
+                          properties:
+                            sent_at: {type: string, format: date-time}
+                            confirmed: {type: boolean}
+                            last_confirmed_at: {type: string, format: date-time}
+                            last_confirmed_by: *text
                   receivers:
                     type: array
                     description: Up to 2,000 receivers. `site` is empty for the global tier. Nodes forget `last_delivered_at` when they restart.

@@ -64,6 +64,8 @@ export const ACTIONS = Object.assign({
   "silence.show": "View silence",
   "site.list": "List sites",
   "standby.show": "View standby steps",
+  "drill.send": "Send a standby drill",
+  "drill.confirm": "Confirm a standby drill",
   "status.show": "View status",
   "target.list": "List possible responders",
   "team.list": "List teams",

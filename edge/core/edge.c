@@ -32,6 +32,7 @@
 #include "edge/core/cluster/paging_duty_gossip.h"
 #include "edge/core/cluster/peer_turns_gossip.h"
 #include "edge/core/cluster/silence_nflog_sync.h"
+#include "edge/core/drill/drill.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/health/clock_skew.h"
 #include "edge/core/health/first_alert.h"
@@ -149,6 +150,7 @@ static void on_rows_lost(struct edge *e, struct out *out)
     edge_cluster_put_rows(e, out);
     sender_alerts_rewrite_rows(e);
     stored_roster_put_row(e, out);
+    drill_save(e, out);
 }
 
 static int64_t reopen_window_ms(const struct edge *e)
@@ -179,6 +181,7 @@ static const struct gossip_part_type gossip_parts[] = {
     {PART_ALERTS, alert_sharing_receive, alert_sharing_send},
     {PART_PEER_MIRRORS, peer_mirrors_receive, peer_mirrors_send},
     {PART_ROSTER, peer_roster_receive, peer_roster_send},
+    {PART_DRILL, drill_gossip_receive, drill_gossip_send},
     {PART_STANDBY, standby_gossip_receive, NULL},
 };
 
@@ -286,6 +289,8 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         r = groups_restore(e->groups, row->key, row->value, &err);
     else if (row->kind == EDGE_ROW_ROSTER)
         r = stored_roster_restore(e, row->value, &err);
+    else if (row->kind == EDGE_ROW_DRILL)
+        r = drill_restore(e, row->value, &err);
     else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_FOLLOWUP ||
              row->kind == EDGE_ROW_OUTAGE)
         standby_restore(e, e->standby, row, now);
@@ -353,6 +358,8 @@ static void handle_delivered(struct edge *e, const struct engine_delivery *d, st
 {
     if (edge_snitch_delivered(e, d, now, out) || edge_retest_delivered(e, d, now, out) ||
         text_replies_delivered(e, d, now, out) || notifier_delivered(e->notifier, d, now, out))
+        return;
+    if (drill_delivered(e, d, now, out))
         return;
     if (edge_is_federated(e) && !forward_delivered(e, d, now, out))
         (void)standby_delivered(e->standby, d, now, out);
@@ -484,6 +491,7 @@ static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
     wake = min_i64(wake, edge_receivers_run(e, now, out));
     wake = min_i64(wake, edge_retest_run(e, now, out));
     wake = min_i64(wake, text_replies_run(e, now, out));
+    wake = min_i64(wake, drill_run(e, now, out));
     wake = min_i64(wake, edge_monitors_run(e, now, out));
     wake = min_i64(wake, sender_alerts_run(e, now, out));
     return min_i64(wake, edge_snitch_run(e, now, out));
@@ -646,6 +654,7 @@ static void edge_free(struct engine *engine)
 
     edge_retest_free(e->modules.retest);
     text_replies_free(e->modules.text_replies);
+    drill_free(e);
     standby_free(e, e->standby);
     uplink_free(e->uplink);
     notifier_free(e->notifier);
@@ -763,6 +772,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->standby = standby_new(e);
     e->modules.retest = edge_retest_new(e);
     e->modules.text_replies = text_replies_new(e);
+    drill_init(e);
     /* The uplink exists even without a federation file, so that its rows are preserved while
      * federation is turned off. */
     e->uplink = uplink_new(standby_uplink_hooks(e->standby), e->options.external_url);

@@ -1,4 +1,4 @@
-/* Implements "tocsinctl standby show", which lists the current recipients of an edge's steps. */
+/* Implements "tocsinctl standby", which lists and tests the recipients of an edge's steps. */
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/am_client.h"
@@ -20,6 +20,20 @@ static void print_summary(struct json_object *response)
                          am_text_of(roster, "expires_at").p);
     else
         table_print_line(stdout, "Roster: %s", am_text_of(roster, "state").p);
+}
+
+static void print_last_drill(struct json_object *drill)
+{
+    if (drill == NULL) {
+        puts("Last drill: never");
+        return;
+    }
+    table_print_line(stdout, "Last drill: %s%s", am_text_of(drill, "sent_at").p,
+                     am_flag_of(drill, "confirmed", false) ? "" : ", unconfirmed");
+    if (am_text_of(drill, "last_confirmed_by").n > 0)
+        table_print_line(stdout, "Last confirmed: %s by %s",
+                         am_text_of(drill, "last_confirmed_at").p,
+                         am_text_of(drill, "last_confirmed_by").p);
 }
 
 static struct str timing(struct json_object *recipient, int64_t after_ms)
@@ -87,9 +101,81 @@ static int run_show(const struct cli_args *a)
         return 0;
     }
     print_summary(response.json);
+    print_last_drill(am_object_of(response.json, "drill"));
     print_steps(steps);
     return 0;
 }
+
+static size_t count_accepted(struct json_object *results)
+{
+    size_t n = 0;
+
+    JSON_EACH (results, it)
+        n += am_flag_of(it.o, "accepted", false);
+    return n;
+}
+
+static void print_results(struct json_object *results)
+{
+    static const char *const columns[] = {"USER", "RECEIVER", "INTEGRATION", "RESULT", "ERROR"};
+    struct table t;
+
+    table_init(&t, columns, ARRAY_SIZE(columns));
+    JSON_EACH (results, it) {
+        bool accepted = am_flag_of(it.o, "accepted", false);
+
+        table_add(&t, am_text_of(it.o, "user").n > 0 ? am_text_of(it.o, "user") : STR("-"));
+        table_add(&t, am_text_of(it.o, "receiver"));
+        table_add(&t, am_text_of(it.o, "integration"));
+        table_add_colored(&t, accepted ? STR("accepted") : STR("failed"),
+                          accepted ? CLI_GREEN : CLI_RED);
+        table_add(&t, am_text_of(it.o, "error"));
+    }
+    table_print(&t, stdout);
+    table_clear(&t);
+    puts(count_accepted(results) > 0
+             ? "\nRun \"tocsinctl status\" to see whether a recipient has confirmed the drill."
+             : "\nNo receiver accepted the drill. Check the receivers in the standby steps.");
+}
+
+static int run_drill(const struct cli_args *a)
+{
+    bool confirms = cli_get(a, "confirm") != NULL;
+    struct cli_response response CLEARED_RESPONSE = {0};
+    struct buf body CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &body};
+    struct json_object *results;
+    struct err err;
+    struct am am;
+
+    json_open_object(&w);
+    cli_put_option(&w, "code", a, "confirm");
+    json_close_object(&w);
+    if (am_start(a, &am, &err) < 0 ||
+        cli_http_call(&am.http, "POST",
+                      confirms ? "/api/v1/standby/drill/confirm" : "/api/v1/standby/drill", body.p,
+                      &response, &err) < 0)
+        return cli_fail("%s", err.text);
+    if (response.status == 404 || response.status == 410)
+        return cli_fail("this server has no drills; set --alertmanager.url to an upgraded edge");
+    if (response.status != 200)
+        return cli_fail("%s", cli_response_error(&response));
+    results = am_list_of(response.json, "results");
+    if (am.output == AM_JSON)
+        objects_print_json(&response);
+    else if (confirms)
+        table_print_line(stdout, "The drill is confirmed by %s.",
+                         am_text_of(am_object_of(response.json, "drill"), "last_confirmed_by").p);
+    else
+        print_results(results);
+    if (confirms)
+        return 0;
+    return am_length(results) == 0 || count_accepted(results) < am_length(results);
+}
+
+static const struct cli_option drill_options[] = {
+    {.name = "confirm", .value = "CODE", .help = "Confirm the drill that contains this code"},
+};
 
 static const struct cli_command commands[] = {
     {
@@ -104,6 +190,23 @@ static const struct cli_command commands[] = {
                 "  tocsinctl standby show --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(am_options)},
         .run = run_show,
+    },
+    {
+        .name = "standby drill",
+        .summary = "Send a test page through a site's standby path",
+        .text =
+            "The edge sends a test page to the first standby step that has recipients. The\n"
+            "page may wake them. No incident is opened, and the site stays connected.\n\n"
+            "To confirm a text from an SMS gateway, reply with its code. For other receivers,\n"
+            "pass the page's code to --confirm at any edge of the group. Codes are valid for\n"
+            "48 hours, or until the next drill. \"tocsinctl status\" shows the confirmation.\n\n"
+            "An edge sends one drill per minute, to at most 32 recipients. The exit status is\n"
+            "1 if any page failed.\n\n"
+            "Examples:\n"
+            "  tocsinctl standby drill --alertmanager.url http://edge-1:9093\n"
+            "  tocsinctl standby drill --confirm 482107 --alertmanager.url http://edge-2:9093",
+        .sets = {CLI_SET(drill_options), CLI_SET(am_options)},
+        .run = run_drill,
     },
 };
 

@@ -84,6 +84,50 @@ static void print_receivers(struct json_object *o)
         printf("Use -o json to list %zu more.\n", n - RECEIVERS_SHOWN_MAX);
 }
 
+static const char *age_of(struct json_object *o, const char *key, int64_t checked_ms)
+{
+    int64_t at_ms = 0;
+
+    (void)!time_parse(am_text_of(o, key), &at_ms, NULL);
+    return findings_duration(cli_arena(), max_i64(checked_ms - at_ms, 0));
+}
+
+static void add_drill(struct table *t, struct json_object *site, int64_t checked_ms)
+{
+    struct json_object *drill = am_object_of(site, "drill");
+    struct str name = am_text_of(site, "site"), group = am_text_of(site, "group"), by;
+
+    if (drill == NULL)
+        return;
+    by = am_text_of(drill, "last_confirmed_by");
+    if (!str_eq_c(group, IDENTITY_GROUP_DEFAULT))
+        name = arena_fmt(cli_arena(), "%s (group %s)", name.p, group.p);
+    table_add(t, name);
+    table_add(t, arena_fmt(cli_arena(), "%s ago%s", age_of(drill, "sent_at", checked_ms),
+                           am_flag_of(drill, "confirmed", false) ? "" : ", unconfirmed"));
+    table_add(t, by.n > 0 ? arena_fmt(cli_arena(), "%s ago by %s",
+                                      age_of(drill, "last_confirmed_at", checked_ms), by.p)
+                          : STR("never"));
+}
+
+static void print_drills(struct json_object *o)
+{
+    static const char *const columns[] = {"SITE", "LAST DRILL", "LAST CONFIRMED"};
+    int64_t checked_ms = 0;
+    struct table t;
+
+    if (time_parse(am_text_of(o, "checked_at"), &checked_ms, NULL) < 0)
+        return;
+    table_init(&t, columns, ARRAY_SIZE(columns));
+    JSON_EACH (am_list_of(o, "sites"), it)
+        add_drill(&t, it.o, checked_ms);
+    if (t.n > 0) {
+        printf("\n");
+        table_print(&t, stdout);
+    }
+    table_clear(&t);
+}
+
 static void print_answer(struct json_object *o)
 {
     static const char *const columns[] = {"CHECK", "STATE", "DETAILS"};
@@ -108,6 +152,7 @@ static void print_answer(struct json_object *o)
     }
     table_clear(&t);
     print_receivers(o);
+    print_drills(o);
 }
 
 /* Prints an answer in the server's format for a check that could not run. */

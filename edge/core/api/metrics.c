@@ -19,6 +19,7 @@
 #include "edge/core/api/routes.h"
 #include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/drill/drill.h"
 #include "edge/core/health/clock_skew.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/missing_peers.h"
@@ -271,6 +272,7 @@ static void write_metrics(const struct edge *e, struct metrics *m, struct now no
         text_replies_metrics(e, m);
     }
     stored_roster_metrics(e, m);
+    drill_metrics(e, m);
 }
 
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,

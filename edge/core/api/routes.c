@@ -26,6 +26,7 @@
 #include "edge/core/api/status_rpc.h"
 #include "edge/core/cluster/alert_sharing.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/drill/drill.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/retest.h"
 #include "edge/core/node/node.h"
@@ -622,6 +623,8 @@ static const struct route_row {
     ROUTE("POST", "/api/status.v3.StatusService/GetStatus", VIEW, "status.show", ENDPOINT_UNAUDITED, get_status),
 
     ROUTE("GET", "/api/v1/standby", VIEW, "standby.show", 0, standby_steps_get),
+    ROUTE("POST", "/api/v1/standby/drill", RESPOND, "drill.send", 0, drill_post),
+    ROUTE("POST", "/api/v1/standby/drill/confirm", RESPOND, "drill.confirm", 0, drill_confirm_post),
     ROUTE("GET", "/api/v1/incidents", VIEW, "incident.list", 0, serve_standby),
     ROUTE("POST", "/api/v1/incidents/acts", RESPOND, "incident.bulk", 0, serve_standby),
     ROUTE("GET", "/api/v1/incidents/{id}", VIEW, "incident.show", 0, serve_standby),

@@ -7,6 +7,7 @@
 #include "common/core/roster/address_hashes.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/drill/drill.h"
 #include "edge/core/health/first_alert.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/probe_paths.h"
@@ -109,6 +110,7 @@ static void check_standby(const struct edge *e, const char *node, struct now now
     }
     json_close_array(w);
     probe_check_roster(e, node, now, f);
+    drill_write_status(e, w);
     check_outages(e, node, s->pages.attempts.outages, true, now, f);
 }
 

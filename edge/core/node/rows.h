@@ -26,7 +26,8 @@ enum edge_row_kind {
     EDGE_ROW_SENDER_ALERT = 24, /* the triggers and resolves of one deduplication key */
     EDGE_ROW_OUTAGE = 25,       /* the last failure of a standby receiver */
     EDGE_ROW_RESOLVE = 26,      /* the last episode of a recently resolved alert */
-    EDGE_ROW_ROSTER = 27        /* the site's roster */
+    EDGE_ROW_ROSTER = 27,       /* the site's roster */
+    EDGE_ROW_DRILL = 28         /* the latest standby drill and confirmation */
 };
 
 /* Row kinds whose rows may be restored in any order within the kind. These rows can be numerous and

@@ -1,5 +1,5 @@
-/* The state of standby and of its incidents. Only the files in this directory and in standby_api/,
- * and their tests, include this header. */
+/* The state of standby and of its incidents. Only the files in this directory, standby_api/ and
+ * drill/, and their tests, include this header. */
 #pragma once
 
 #include "common/base/vec.h"
@@ -216,6 +216,7 @@ struct standby {
     struct link_rate_limit link_rate_limit; /* Rate limit for links with an invalid key. */
     struct outbox pages;
     struct pacer pacer;
+    struct drill *drill; /* Owned by drill/drill.h. */
     struct rand rand;
     struct {
         uint64_t acks, snoozes, notes, begun, steps, takeovers, forged;

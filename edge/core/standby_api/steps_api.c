@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/api/response.h"
+#include "edge/core/drill/drill.h"
 #include "edge/core/node/node.h"
 #include "edge/core/roster/recipients.h"
 #include "edge/core/roster/stored_roster.h"
@@ -102,6 +103,7 @@ void standby_steps_get(struct edge *e, const struct engine_request *r, struct no
     w = response_begin(out);
     JSON_PUT(w, KV("site", c->site), kv_bool("active", standby_is_on(edge_standby(e))));
     write_roster(e, now, w);
+    drill_write_status(e, w);
     json_key_array(w, "steps");
     for (size_t n = 0; n < c->standby.steps_n; n++) {
         json_open_object(w);

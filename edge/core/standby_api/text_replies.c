@@ -7,6 +7,7 @@
 #include "common/core/escalation/snooze.h"
 #include "common/core/sms/inbox.h"
 #include "edge/core/alerts/store_backlog.h"
+#include "edge/core/drill/drill.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/record_store_merge.h"
@@ -198,6 +199,7 @@ static void list_messages(struct sms_request *q, const struct sms_phone *phone)
 {
     struct standby_incident *i;
 
+    drill_list_message(q, phone);
     TAILQ_FOREACH (i, &edge_standby(q->engine)->incidents, link) {
         VEC_EACH (&i->facts.messages, const struct message_fact, fact) {
             struct sms_message m = {&incident_kind, phone, str_from(i->r.id), fact->sent_wall_ms,

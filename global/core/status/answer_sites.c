@@ -3,6 +3,7 @@
 #include "common/core/monitoring/post_sample.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/status/answer_internal.h"
+#include "global/core/status/drill_status.h"
 
 /* What one global node has reported about one edge. The strings are NUL-terminated. */
 struct sighting {
@@ -276,6 +277,19 @@ static void check_posts(struct answer *t, const struct sighting *first, const st
                      first->site.p);
 }
 
+static void write_drill(struct answer *t, const struct sighting *first, const struct sighting *end)
+{
+    const struct json_view *latest = NULL;
+
+    for (const struct sighting *s = first; s < end; s++) {
+        const struct json_view *drill = json_view_find(s->probe, STR("drill"));
+
+        if (drill_status_is_later(drill, latest))
+            latest = drill;
+    }
+    drill_status_copy(latest, &t->w);
+}
+
 static void check_group(struct answer *t, const struct sighting *first, const struct sighting *end,
                         struct totals *all)
 {
@@ -311,6 +325,7 @@ static void check_group(struct answer *t, const struct sighting *first, const st
              KV("paging_node", str_from(p.pager)));
     if (p.latency_ms >= 0)
         json_put_i64(&t->w, "probe_ms", p.latency_ms);
+    write_drill(t, first, end);
     json_key_array(&t->w, "edges");
     for (const struct sighting *s = first, *next = first; s < end; s = next) {
         while (next < end && str_eq(next->name, s->name))

@@ -26,6 +26,7 @@
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/status/answer.h"
+#include "global/core/status/drill_status.h"
 #include "global/core/status/failed_deliveries.h"
 #include "global/core/status/requests.h"
 
@@ -246,6 +247,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
     copy_receivers(t, report, w);
     copy_paths(t, report, w, scratch);
     copy_posts(t, report, w);
+    drill_status_copy(json_view_find(report, STR("drill")), w);
     json_key_object(w, "errors");
     JSON_VIEW_EACH (errors, it) {
         if (json_view_is(it, JSON_STRING) && it->text.n > 0 && it < errors->v + CONFIG_NODES_MAX)

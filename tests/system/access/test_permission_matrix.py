@@ -33,7 +33,7 @@ ACTIVITIES = {
     "help by link": rf"POST {INCIDENT}/(ack|snooze|note|escalate)|POST /api/v1/digests/.*/ack",
     "help": rf"POST {INCIDENT}/(unack|responders)|POST /api/v1/incidents/acts",
     "link only": r"\w+ /act/api/.*",
-    "cause a page": r"POST /api/v1/incidents|DELETE /api/v2/silence/.*",
+    "cause a page": r"POST /api/v1/incidents|POST .*/standby/drill.*|DELETE /api/v2/silence/.*",
     "send alerts": r"POST /api/v2/alerts",
     "send events with a key": r"\w+ /(v2|generic|integration|webhooks)/.*|\w+ /api/v1/sms",
     "send heartbeats": r"POST /api/v1/heartbeats/.*",
@@ -107,6 +107,8 @@ OTHER_STATUSES = {
     r".*/ntfy": {400},  # The request has no token.
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/test-page/confirm": {400, 404},  # The request has no valid code.
+    r".*/standby/drill": {429},  # An edge sends one drill per minute.
+    r".*/drill/confirm": {400},  # The request has no valid code.
     r".*/tests/.*": {404},  # No test page has this ID.
     r".*/(unack|escalate)": {409},  # An earlier caller has already performed the action.
     r"POST /act/.*/escalate": {405},
