@@ -21,7 +21,7 @@ LATE_ROUTES = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2
                "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
                "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
 # The paths that no release has.
-UNRELEASED = re.compile(r"/api/v1/(edits|standby|sms|full-names|postmortem|timeline|users(/\{name\}(/profile|/contact-code)?)?$)")
+UNRELEASED = re.compile(r"/api/v1/(edits|editors|standby|sms|full-names|postmortem|users(/\{name\}(/profile|/contact-code)?)?$)")
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
