@@ -435,6 +435,21 @@ void edge_mirrors_start(struct edge_mirrors *m, struct out *out)
     forget_stale(m);
 }
 
+/* Returns whether a mirror that is not in the cache was evicted from it. A restarted edge fetches
+ * all mirrors again. The evicted ones would displace newer mirrors, and paging duty would wait
+ * until they had been relayed to every node. */
+static bool was_evicted(const struct edge_mirrors *m, const struct parsed_mirror *t)
+{
+    struct mirror_version newest = edge_mirrors_newest(m, t->origin);
+    int64_t resolved_wall_ms;
+
+    if (m->stats.registers < EDGE_MIRRORS_MAX)
+        return false;
+    if (t->version.epoch != newest.epoch || t->version.ver >= newest.ver)
+        return false;
+    return classify(t->body, &resolved_wall_ms) == MIRROR_RESOLVED;
+}
+
 static bool merge_mirror(struct edge_mirrors *m, const struct parsed_mirror *t, size_t from,
                          struct out *out)
 {
@@ -442,6 +457,8 @@ static bool merge_mirror(struct edge_mirrors *m, const struct parsed_mirror *t, 
     int cmp = r == NULL ? -1 : cmp_ver(r->version, t->version);
     bool from_peer = from == EDGE_MIRRORS_FROM_PEER;
 
+    if (r == NULL && was_evicted(m, t))
+        return false;
     if (cmp == 0 && r->from_peer && !from_peer) /* This copy has the edge's own hint. */
         cmp = -1;
     if (cmp < 0) {

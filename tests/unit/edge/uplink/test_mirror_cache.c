@@ -351,6 +351,36 @@ static void only_resolved_mirrors_are_evicted_at_the_limit(void **state)
     teardown(&w);
 }
 
+/* Paging duty waits for every mirror that is relayed. */
+static void evicted_mirror_is_not_relayed_again_after_a_restart(void **state)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct world w;
+
+    (void)state;
+    setup(&w, FED2);
+    buf_add_str(&b, STR("[" MIRROR_OF("evicted", "1", "resolved")));
+    for (unsigned i = 0; i < EDGE_MIRRORS_MAX; i++)
+        buf_add_fmt(&b, "," MIRROR_OF("i%u", "3", "resolved"), i);
+    buf_add_char(&b, ']');
+    set_mirrors(&w.g[0], b.p, 3);
+    run(&w, 1000);
+    set_mirrors(&w.g[0], "[]", 3);
+    edge_restart(&w.d, AM, FED2);
+    run(&w, 5000);
+    buf_reset(&b);
+    buf_add_str(&b, STR("[" MIRROR_OF("evicted", "1", "resolved")));
+    buf_add_str(&b, STR("," MIRROR_OF("open", "2", "acknowledged")));
+    buf_add_str(&b, STR("," MIRROR_OF("recent", "4", "resolved") "]"));
+    set_mirrors(&w.g[0], b.p, 4);
+    run(&w, 3000);
+    assert_int_equal(w.g[0].confirmed, 4);
+    assert_non_null(strstr(w.g[1].journal, "\"open\""));
+    assert_non_null(strstr(w.g[1].journal, "\"recent\""));
+    assert_null(strstr(w.g[1].journal, "\"evicted\""));
+    teardown(&w);
+}
+
 /* The database exceeds the limit if it has rejected the deletion of an evicted mirror. */
 static void mirror_evicted_at_startup_is_deleted_from_the_database(void **state)
 {
@@ -487,6 +517,7 @@ int main(void)
         cmocka_unit_test(old_resolved_mirror_is_deleted_once_all_nodes_have_it),
         cmocka_unit_test(mirror_is_not_confirmed_if_the_write_fails),
         cmocka_unit_test(all_mirrors_are_relayed_again_after_a_restart),
+        cmocka_unit_test(evicted_mirror_is_not_relayed_again_after_a_restart),
         cmocka_unit_test(restored_node_gets_its_acks_back),
         cmocka_unit_test(restored_node_learns_of_resolves_before_it_gets_duty),
         cmocka_unit_test(rejected_mirror_does_not_block_the_others),
