@@ -203,6 +203,29 @@ static void an_edge_that_returns_with_the_node_has_time_to_catch_up(void **state
     assert_int_equal(pages_to(&g1, "http://pager/"), 2);
 }
 
+static void check_page_after_power_cut(uint64_t fp)
+{
+    (void)return_after(7 * MS_PER_DAY, ",\"up_ms\":900");
+    grant(&g1, fra_e1, UUID_A);
+    deliver_all(&g1);
+    assert_int_equal(pages_to(&g1, "http://pager/"), 1);
+    /* The edge has restored the first alert as firing, so its episode continues. */
+    SEND_ALERT(&g1, fra_e2, UUID_B, .seq = 2, .episode = fp, .fp = fp, .name = "A",
+               .starts_ms = g1.now.wall_ms);
+    deliver_all(&g1);
+    assert_int_equal(pages_to(&g1, "http://pager/"), 2);
+}
+
+static void a_new_alert_after_a_power_cut_pages_immediately(void **state UNUSED)
+{
+    check_page_after_power_cut(2);
+}
+
+static void an_alert_that_fires_again_after_a_power_cut_pages_immediately(void **state UNUSED)
+{
+    check_page_after_power_cut(1);
+}
+
 static void a_returning_node_trusts_an_edge_that_kept_running(void **state UNUSED)
 {
     assert_false(return_after(7 * MS_PER_DAY, ",\"up_ms\":900000")->resolved);
@@ -225,6 +248,8 @@ int main(void)
         TEST(an_outdated_alert_of_a_returning_edge_pages_no_one),
         TEST(an_alert_that_keeps_firing_at_a_returning_edge_pages),
         TEST(an_edge_that_returns_with_the_node_has_time_to_catch_up),
+        TEST(a_new_alert_after_a_power_cut_pages_immediately),
+        TEST(an_alert_that_fires_again_after_a_power_cut_pages_immediately),
         TEST(a_returning_node_trusts_an_edge_that_kept_running),
         TEST(a_short_restart_of_both_overrides_no_report),
     };
