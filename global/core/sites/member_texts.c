@@ -12,12 +12,29 @@ struct packer {
     char *bytes;
 };
 
+/* Returns a static copy of a name that most alerts have, or "" for any other name. */
+static struct str common_name(struct str name)
+{
+    static const struct str names[] = {
+        STR_INIT("alertname"), STR_INIT("cluster"),    STR_INIT("description"),
+        STR_INIT("instance"),  STR_INIT("job"),        STR_INIT("namespace"),
+        STR_INIT("pod"),       STR_INIT("prometheus"), STR_INIT("runbook_url"),
+        STR_INIT("service"),   STR_INIT("severity"),   STR_INIT("site"),
+        STR_INIT("summary"),   STR_INIT("team")};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (str_eq(name, names[i]))
+            return names[i];
+    }
+    return STR_EMPTY;
+}
+
 static size_t labels_bytes(struct labels l)
 {
     size_t n = 0;
 
     LABELS_EACH (&l, it)
-        n += sizeof(*it) + it->name.n + it->value.n;
+        n += sizeof(*it) + it->name.n - common_name(it->name).n + it->value.n;
     return n;
 }
 
@@ -37,7 +54,9 @@ static struct labels pack_labels(struct packer *p, struct labels l)
 
     p->labels += l.n;
     for (size_t i = 0; i < l.n; i++) {
-        v[i].name = pack_str(p, l.v[i].name);
+        struct str common = common_name(l.v[i].name);
+
+        v[i].name = common.n > 0 ? common : pack_str(p, l.v[i].name);
         v[i].value = pack_str(p, l.v[i].value);
     }
     return (struct labels){.v = v, .n = l.n};

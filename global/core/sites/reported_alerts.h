@@ -33,7 +33,6 @@ struct members;
 /* The contents of a row. When the state is part of a member, the strings are in its `texts`. */
 struct member_state {
     uint64_t epoch, seq, episode;
-    bool firing;
     struct str suppressed; /* Cause of the suppression, or "" if the alert is not suppressed. */
     struct str reason;
     struct labels labels; /* The `site` label comes from the edge's certificate. */
@@ -45,6 +44,7 @@ struct member_state {
     /* When the silence or time interval in `suppressed` ends, or 0 if the edge did not report it.
      */
     int64_t suppressed_until_wall_ms;
+    bool firing;
     bool is_copy;  /* The edge has received the alert from a peer, not from its sender. */
     bool in_doubt; /* The resolve is in doubt (rule M1). */
 
@@ -90,8 +90,6 @@ struct member {
     struct member_firing firing;
     struct member_suppression suppression;
     struct page_wait page_wait;
-    /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
-    bool doubted;
     /* When this firing ended according to another edge or global node, or 0. It is not stored. */
     int64_t ended_elsewhere_wall_ms;
     int64_t end_learned_wall_ms; /* When this node learned of that. */
@@ -99,8 +97,11 @@ struct member {
     /* Until when a silence at another edge matches the alert, while its own edge is disconnected.
      */
     int64_t peer_silence_ends_mono_ms;
+    /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
+    bool doubted;
     bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
     bool holds_open;      /* The member is firing, and is not released. */
+    bool was_audible;     /* The alert was firing and not suppressed at its last change. */
     /* Value of the node's change counter at the member's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;
@@ -108,7 +109,6 @@ struct member {
     /* When this node first received the episode, or 0 if that was before the process started. */
     int64_t opened_mono_ms;
     int64_t stopped_mono_ms; /* When the alert stopped firing without being suppressed, or 0. */
-    bool was_audible;        /* The alert was firing and not suppressed at its last change. */
 
     struct incident *incident; /* The member's incident, or NULL. Set by the incident code. */
     const char *incident_id; /* Borrowed from `incident`, and valid only while `incident` is set. */
@@ -119,8 +119,8 @@ struct member {
      * may be for the wrong team. */
     bool ignores_copy;
     struct episode_id joined; /* The episode with which the member first joined its incident. */
-    bool covered;             /* An ack of the incident covers this alert. */
     struct firing_answers answers; /* How the groups of the incident's acks count it. */
+    bool covered;                  /* An ack of the incident covers this alert. */
     bool new_alerts;               /* The member is counted in its incident's new_alerts.n. */
     /* The member was carried over from the previous incident, and another edge had already reported
      * its alert as resolved. Only the member's own edge has not reported that yet. */
@@ -137,12 +137,12 @@ struct member {
     TAILQ_ENTRY(member) orphan_link;
     int64_t orphan_mono_ms; /* When the member entered the orphan list, or -1 if it is not in it. */
     TAILQ_ENTRY(member) ended_link;
-    bool ended; /* The member is in the list of resolved members, through `ended_link`. */
     TAILQ_ENTRY(member) link; /* Entry in the list of all members. */
     /* Links the member into its incident's `holding` list while `held` is set. Managed by the
      * incident code. */
     TAILQ_ENTRY(member) holding_link;
     bool held;
+    bool ended; /* The member is in the list of resolved members, through `ended_link`. */
     bool counts_as_returned; /* `episode_hash` is part of the incident's `returned_hash`. */
     uint64_t episode_hash;   /* The member's part of its incident's `holding_hash`. */
 };
