@@ -5,6 +5,7 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
+#include <assert.h>
 #include <lz4.h>
 
 /* A larger body usually has many sites, so it would be decompressed for many edges. */
@@ -34,50 +35,97 @@ static bool should_compress(const struct mirror *m, struct str body)
     return !mirror_is_abridged(body) && str_contains(body, STR("\"state\":\"resolved\""));
 }
 
-/* Returns the size of the result, or 0 if it would be larger than the body. */
-static uint16_t compress_body(struct str body, char ret[COMPRESSED_BODY_MAX])
+/* `ret` must have room for c->body_n bytes. */
+static struct str expand(const struct compressed_body *c, struct str known, char *ret)
 {
-    LZ4_stream_t stream;
-
-    (void)LZ4_initStream(&stream, sizeof(stream));
-    (void)LZ4_loadDict(&stream, dictionary, sizeof(dictionary));
-    return (uint16_t)LZ4_compress_fast_continue(&stream, body.p, ret, (int)body.n, (int)body.n, 1);
+    if (LZ4_decompress_safe_usingDict(c->bytes, ret, c->n, c->body_n, known.p, (int)known.n) !=
+        c->body_n)
+        abort(); /* The process's memory is corrupt. */
+    return (struct str){.p = ret, .n = c->body_n};
 }
 
-void mirror_set_body(struct mirror *m, struct str body)
+static struct str dictionary_for(const struct compressed_body *base,
+                                 char buffer[COMPRESSED_BODY_MAX])
 {
-    char compressed[COMPRESSED_BODY_MAX], *old = m->text;
+    struct str fixed = {.p = dictionary, .n = sizeof(dictionary)};
 
-    m->compressed_n = should_compress(m, body) ? compress_body(body, compressed) : 0;
-    if (m->compressed_n > 0) {
-        m->text = xmalloc(m->compressed_n);
-        memcpy(m->text, compressed, m->compressed_n);
-        m->uncompressed_n = (uint16_t)body.n;
-        m->body = STR_EMPTY;
-    } else {
-        m->text = xstrndup(body.p, body.n);
-        m->body = (struct str){.p = m->text, .n = body.n};
+    return base != NULL ? expand(base, fixed, buffer) : fixed;
+}
+
+/* Returns NULL if the result would be larger than the body. */
+static struct compressed_body *compress_body(struct str body, struct compressed_body *base)
+{
+    char buffer[COMPRESSED_BODY_MAX], bytes[COMPRESSED_BODY_MAX];
+    struct str known = dictionary_for(base, buffer);
+    struct compressed_body *c;
+    LZ4_stream_t stream;
+    int n;
+
+    (void)LZ4_initStream(&stream, sizeof(stream));
+    (void)LZ4_loadDict(&stream, known.p, (int)known.n);
+    n = LZ4_compress_fast_continue(&stream, body.p, bytes, (int)body.n, (int)body.n, 1);
+    if (n <= 0)
+        return NULL;
+    c = xmalloc(sizeof(*c) + (size_t)n);
+    *c = (struct compressed_body){
+        .base = base, .references = 1, .n = (uint16_t)n, .body_n = (uint16_t)body.n};
+    memcpy(c->bytes, bytes, c->n);
+    if (base != NULL)
+        base->references++;
+    return c;
+}
+
+void mirror_clear_body(struct mirror *m)
+{
+    if (m->compressed == NULL)
+        free(unconst(m->body.p));
+    for (struct compressed_body *c = m->compressed, *base; c != NULL; c = base) {
+        if (--c->references > 0)
+            break;
+        base = c->base;
+        free(c);
     }
-    free(old);
+    m->compressed = NULL;
+    m->body = (struct str){0};
+}
+
+void mirror_set_body(struct mirror *m, struct str body, const struct mirror *own)
+{
+    struct compressed_body *base = own != NULL ? own->compressed : NULL;
+    struct compressed_body *c = should_compress(m, body) ? compress_body(body, base) : NULL;
+    struct str copy = c != NULL ? STR_EMPTY : (struct str){xstrndup(body.p, body.n), body.n};
+
+    assert(base == NULL || base->base == NULL);
+    mirror_clear_body(m);
+    m->compressed = c;
+    m->body = copy;
+}
+
+void mirror_recompress_body(struct mirror *m, const struct mirror *own)
+{
+    struct arena *a CLEARED_ARENA = NULL;
+
+    if (m->compressed == NULL || own->compressed == NULL)
+        return;
+    a = arena_new(0);
+    mirror_set_body(m, mirror_body(m, a), own);
 }
 
 struct str mirror_body(const struct mirror *m, struct arena *a)
 {
-    char *text;
+    const struct compressed_body *c = m->compressed;
+    char buffer[COMPRESSED_BODY_MAX], *text;
 
-    if (m->compressed_n == 0)
+    if (c == NULL)
         return m->body;
-    text = arena_alloc_raw(a, (size_t)m->uncompressed_n + 1);
-    if (LZ4_decompress_safe_usingDict(m->text, text, m->compressed_n, m->uncompressed_n, dictionary,
-                                      sizeof(dictionary)) != m->uncompressed_n)
-        abort(); /* The process's memory is corrupt. */
-    text[m->uncompressed_n] = '\0';
-    return (struct str){.p = text, .n = m->uncompressed_n};
+    text = arena_alloc_raw(a, (size_t)c->body_n + 1);
+    text[c->body_n] = '\0';
+    return expand(c, dictionary_for(c->base, buffer), text);
 }
 
 size_t mirror_body_size(const struct mirror *m)
 {
-    return m->compressed_n > 0 ? m->uncompressed_n : m->body.n;
+    return m->compressed != NULL ? m->compressed->body_n : m->body.n;
 }
 
 bool mirror_body_equals(const struct mirror *m, struct str body)

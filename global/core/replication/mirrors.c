@@ -48,7 +48,7 @@ struct mirrors {
 
 static void mirror_free(struct mirror *m)
 {
-    free(m->text);
+    mirror_clear_body(m);
     free(m->abridged);
     free(m->pieces);
     free(m->sites);
@@ -250,6 +250,18 @@ static struct mirror *mirror_create(struct global *g, struct str origin, struct 
     return m;
 }
 
+static void set_body(const struct global *g, struct mirror *m, struct str body)
+{
+    if (!m->own) {
+        mirror_set_body(m, body, mirror_find(g, str_from(node_name(g)), m->incident));
+        return;
+    }
+    mirror_set_body(m, body, NULL);
+    for (struct mirror *other = mirror_other_of(g, m->incident); other != NULL;
+         other = mirror_other_of_next(other))
+        mirror_recompress_body(other, m);
+}
+
 /* Sets the sites that receive the mirror. If `n` is 0, all sites receive it. */
 static void set_sites(struct mirrors *t, struct mirror *m, struct site *const *sites, size_t n)
 {
@@ -344,7 +356,7 @@ static bool restore(struct global *g, const struct json_view *o)
     m = mirror_create(g, w.origin, w.incident);
     m->epoch = w.epoch;
     m->ver = w.ver;
-    mirror_set_body(m, w.body);
+    set_body(g, m, w.body);
     memcpy(m->mac, w.mac.p, MIRROR_MAC_HEX);
     return !m->own || restore_sites(g, m, o);
 }
@@ -400,7 +412,7 @@ void mirror_publish_to_sites(struct global *g, struct str incident, struct site 
         return;
     if (m == NULL)
         m = mirror_create(g, str_from(node_name(g)), incident);
-    mirror_set_body(m, body);
+    set_body(g, m, body);
     set_sites(node_modules(g)->mirrors, m, sites, sites_n);
     issue_version(g, m, out);
     node_modules(g)->mirrors->counters_changed = true;
@@ -711,7 +723,7 @@ static enum mirror_receive_result receive(struct global *g, const struct mirror_
         m->kind->on_reset(g, m, w->body, out);
     m->epoch = w->epoch;
     m->ver = w->ver;
-    mirror_set_body(m, w->body);
+    set_body(g, m, w->body);
     memcpy(m->mac, w->mac.p, MIRROR_MAC_HEX);
     mirror_put(m, out);
     mirror_dispatch(g, m->origin, m->incident, w->body, out);

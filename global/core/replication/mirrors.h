@@ -61,10 +61,10 @@ struct mirror {
     struct str origin, incident;
     const struct mirror_kind *kind;
     uint64_t epoch, ver;
-    /* Points into `text`, or is empty if that is compressed. Use mirror_body for a mirror that may
+    /* Owned, or empty if `compressed` is set. Use mirror_body for a mirror that may
      * be an incident's. */
     struct str body;
-    char *text;
+    struct compressed_body *compressed;
     char mac[MIRROR_MAC_HEX + 1];
     bool own;
     /* True if the kind's `recover` callback has finished with this mirror. Only used for other
@@ -85,7 +85,6 @@ struct mirror {
     /* True if this node's own mirror must not be sent yet, because its latest version is not
      * committed. */
     bool pending;
-    uint16_t compressed_n, uncompressed_n; /* `compressed_n` is 0 if `text` is not compressed. */
     /* The number of edges that were sent this version in full, and its cached abridged form. */
     uint8_t full_copies;
     struct abridged_mirror *abridged;

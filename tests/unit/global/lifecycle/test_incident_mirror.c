@@ -691,7 +691,7 @@ static void malformed_mirror_bodies_are_ignored(void **state)
     BOTH(&p, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(bodies); n++) {
         struct mirror *m = mirror_find(global_of_world(&p.a), STR("g1"), incident_id(newest(&p.a)));
-        char *original = m->text;
+        const char *original = m->body.p;
 
         m->body = str_from(bodies[n]); /* A malformed body with a valid signature. */
         m->epoch += 1;

@@ -339,7 +339,9 @@ static void a_resolved_incident_is_deleted_after_the_retention(void **state UNUS
 
 static char *own_body(struct world *w)
 {
-    return xstrdup(mirror_find(global_of_world(w), STR("g1"), incident_id(manual(w)))->text);
+    return xstrdup(
+        mirror_body(mirror_find(global_of_world(w), STR("g1"), incident_id(manual(w))), w->arena)
+            .p);
 }
 
 static void lose_database(struct world *w)

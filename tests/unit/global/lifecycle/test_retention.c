@@ -158,8 +158,36 @@ static void the_mirror_of_a_resolved_incident_takes_half_its_size(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     world_restart(&w);
     m = mirror_of(&w, newest(&w));
-    assert_in_range(m->compressed_n, 1, mirror_body_size(m) / 2);
+    assert_in_range(m->compressed->n, 1, mirror_body_size(m) / 2);
     assert_contains(mirror_body(m, w.arena).p, newest(&w)->dedup_key);
+    world_clear(&w);
+}
+
+static void the_mirror_of_a_peer_keeps_only_its_differences(void **state)
+{
+    const struct mirror *other;
+    struct world w;
+    struct str body;
+
+    (void)state;
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
+    grant(&w, fra_e1, UUID_A);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    deliver_all(&w);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    body = mirror_body(mirror_of(&w, newest(&w)), w.arena);
+    body.p = xstrdup(body.p);
+    relay_mirror_body(&w, "g2", 1, newest(&w)->id, body.p);
+    (void)incident_request(&w, newest(&w), "note", "{\"comment\":\"Replaced the disk\"}");
+    assert_false(mirror_body_equals(mirror_of(&w, newest(&w)), body));
+    other = mirror_other_of(world_global(&w), incident_id(newest(&w)));
+    assert_ptr_equal(other->compressed->base, mirror_of(&w, newest(&w))->compressed);
+    assert_in_range(other->compressed->n, 1, body.n / 8);
+    assert_true(mirror_body_equals(other, body));
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    assert_null(mirror_of(&w, newest(&w))->compressed);
+    assert_true(mirror_body_equals(other, body));
+    free(unconst(body.p));
     world_clear(&w);
 }
 
@@ -187,6 +215,7 @@ int main(void)
         cmocka_unit_test(resolved_alerts_leave_an_open_incident_after_the_retention),
         cmocka_unit_test(repeated_acks_keep_the_mirror_small),
         cmocka_unit_test(the_mirror_of_a_resolved_incident_takes_half_its_size),
+        cmocka_unit_test(the_mirror_of_a_peer_keeps_only_its_differences),
         cmocka_unit_test(edges_share_the_strings_of_an_alert_while_they_agree),
     };
 

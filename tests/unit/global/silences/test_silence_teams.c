@@ -105,7 +105,7 @@ static void assert_covers_only_plat(struct world *w, bool plat)
     assert_int_equal(mutes(w, "plat"), plat);
     assert_false(mutes(w, "quiet"));
     assert_false(mutes(w, "unowned"));
-    assert_non_null(strstr(last_mirror(w)->text, plat ? COPIES_PLAT : COPIES_NONE));
+    assert_non_null(strstr(last_mirror(w)->body.p, plat ? COPIES_PLAT : COPIES_NONE));
 }
 
 static void configuration_changes_add_no_teams(void **state)
@@ -149,7 +149,7 @@ static void a_silence_for_all_teams_shrinks_with_its_author(void **state)
     (void)create(&w, "pat", SITE, "");
     world_restart(&w);
     assert_true(mutes(&w, "quiet"));
-    assert_null(strstr(last_mirror(&w)->text, SILENCE_TEAMS));
+    assert_null(strstr(last_mirror(&w)->body.p, SILENCE_TEAMS));
     reload(&w, PAT_IN_PLAT);
     assert_covers_only_plat(&w, true);
     world_clear(&w);
@@ -351,7 +351,7 @@ static void copies_that_an_older_node_widened_are_narrowed_again(void **state)
     relay_mirror_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID,
                       old_mirror("\"" SILENCE_TEAMS "\":\"plat\"", COPIES_ALL));
     assert_covers_only_plat(&w, true);
-    assert_non_null(strstr(last_mirror(&w)->text, "\"gone\":[\""));
+    assert_non_null(strstr(last_mirror(&w)->body.p, "\"gone\":[\""));
     world_clear(&w);
 }
 

@@ -218,7 +218,7 @@ static const char *last_silence_mirror(struct world *w)
 
     while (!str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
         m = TAILQ_PREV(m, mirror_list, link);
-    return m->text;
+    return m->body.p;
 }
 
 static void a_user_cannot_silence_another_teams_alerts(void **state)
