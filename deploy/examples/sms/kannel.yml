@@ -13,7 +13,7 @@ receivers:
           coding: "{{ if .SMS.Unicode }}2{{ else }}0{{ end }}"
           # Kannel returns no message ID, so the report's URL contains one. Kannel must be able to reach --web.external-url.
           dlr-mask: "{{ if .SMS.ID }}19{{ else }}0{{ end }}"
-          dlr-url: "{{ .ExternalURL }}/api/v1/sms?secret={{ .SMS.Secret }}&id={{ .SMS.ID }}&status=%d"
+          dlr-url: "{{ .ExternalURL }}/api/v1/sms?secret={{ .SMS.Secret | urlquery }}&id={{ .SMS.ID }}&status=%d"
         secret_field: password
         secret_file: /etc/tocsin/kannel-password
         sms:

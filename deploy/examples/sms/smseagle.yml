@@ -16,7 +16,7 @@ receivers:
           unicode: "{{ if .SMS.Unicode }}1{{ else }}0{{ end }}"
         secret_field: access_token
         secret_file: /etc/tocsin/smseagle-token
-        accepted: OK # Check that your firmware responds with this word after a successful request.
+        accepted: OK
         sms:
           to: "{{ .User.phone }}"
           code_prefix: FRA

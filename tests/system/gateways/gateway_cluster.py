@@ -7,7 +7,7 @@ from one_phone import PATIENCE_S, as_yaml
 
 EDGES, GLOBALS = ("fra1/e1", "fra1/e2"), ("g1", "g2")
 PHONES = {"ann": "+4917155501001", "sub": "+4917155501002", "dba": "+4917155501003", USER: "+4917155501004"}
-SECRETS = {"G": "secret-of-the-global-tier", "FRA": "secret-of-the-site-fra1"}
+SECRETS = {"G": "secret+of/the-global-tier=", "FRA": "secret-of-the-site-fra1"}
 
 
 def until(what, condition):

@@ -3,7 +3,7 @@ import os
 import re
 import subprocess
 from pathlib import Path
-from urllib.parse import unquote_to_bytes
+from urllib.parse import quote, unquote_to_bytes
 
 from cluster import HOST, request, wait_for
 from one_phone import PATIENCE_S
@@ -69,7 +69,8 @@ class Kannel:
             process.communicate()
 
     def reply(self, number, text):
-        self.processes[-1].stdin.write(f"{number} +4915550100 text {text}\n".encode())
+        message = f"ucs2 {quote(text.encode('utf-16-be'))}" if "\n" in text else f"text {text}"  # fakesmsc reads one line at a time.
+        self.processes[-1].stdin.write(f"{number} +4915550100 {message}\n".encode())
 
     def texts(self, number):
         """Returns the texts that the phone has received."""

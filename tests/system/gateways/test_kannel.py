@@ -100,7 +100,7 @@ def test_bad_callbacks_change_nothing_at_the_global_tier(c):
 
 def test_a_repeated_reply_does_not_acknowledge_a_newer_global_page(c):
     code = c.code("dba", "Replication")
-    c.exchange("dba", code.lower(), "Acknowledged: Replication")
+    c.exchange("dba", f"{code.lower()}\nSent from my phone", "Acknowledged: Replication")
     c.exchange("dba", code, "already been processed")
     assert c.ask("g1", f"/api/v1/incidents/{c.incident('g1', 'Replication')['id']}/unack", {})[0] in (200, 202)
     newer = c.code("dba", "Replication", 1)
