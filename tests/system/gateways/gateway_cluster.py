@@ -55,8 +55,8 @@ class Installation(Cluster):
     def get(self, node, path):
         return (self.ask(node, path) if node in GLOBALS else request(self.url(node) + path))[1]
 
-    def fire(self, *names, summary=""):
-        alerts = [{"labels": {"alertname": name, "severity": "critical"}, "annotations": {"summary": summary},
+    def fire(self, *names, labels=None, **annotations):
+        alerts = [{"labels": {"alertname": name, "severity": "critical", **(labels or {})}, "annotations": annotations,
                    "endsAt": "2100-01-01T00:00:00Z"} for name in names]
         for edge in self.processes.keys() & EDGES:
             assert self.post_alerts(*edge.split("/"), alerts) == 200

@@ -87,7 +87,7 @@ def check_throttle(c, node, prefix, user, title):
 
 
 def test_a_page_fits_one_sms_and_is_reported_as_delivered(c):
-    c.fire("Replication", summary="The replica is behind. " * 20)
+    c.fire("Replication", description="The replica is behind. " * 20)
     code = c.code("dba", "Replication")
     text = next(text for text in c.texts("dba") if text.startswith(code))
     assert code.startswith("G") and 150 < len(text) <= 160 and text.endswith("..")

@@ -17,6 +17,11 @@
     "| reReplaceAll `^\\[RESOLVED\\]` `Resolved:` }}"
 #define SPOKEN_BODY IF_PAGE SPOKEN_SUMMARIES "{{ else }}" SUMMARY "{{ end }}"
 
+#define SUMMARIES_IN_ONE_LINE \
+    "{{ __tocsin_include \"__tocsin_summaries\" . | reReplaceAll `(?m)^- ` `` " \
+    "| reReplaceAll `\\.?\\n` `; ` }}"
+#define SMS_BODY IF_PAGE SUMMARIES_IN_ONE_LINE "{{ else }}" SUMMARY "{{ end }}"
+
 #define ALL \
     "{{ with .Digest }} these {{ .Count }} incidents{{ if .Earlier }} and the earlier one{{ end " \
     "}}{{ end }}"
@@ -30,6 +35,6 @@ const struct defaults_row defaults_phone[] = {
     /* The summary comes last, because the text is shortened to one SMS. */
     {"sms.default.text",
      CALL("__subject") "{{ if .PossibleDuplicate }} (possible duplicate){{ end }}. "
-                       "{{ if .SMS.Code }}Reply with the code to acknowledge. {{ end }}" SUMMARY},
+                       "{{ if .SMS.Code }}Reply with the code to acknowledge. {{ end }}" SMS_BODY},
     {0},
 };
