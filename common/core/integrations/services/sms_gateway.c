@@ -197,6 +197,6 @@ int sms_gateway_prepare(const struct sms_gateway *gw, struct message *m, struct 
         return err_set(err, -ENXIO, "the recipient has no contact \"" STR_FMT "\"",
                        STR_ARG(gw->contact));
     set_data(m, &key, number, code, (struct sms_text){.text = STR_EMPTY});
-    set_data(m, &key, number, code, sms_fit(render_text(gw, m, code), a));
+    set_data(m, &key, number, code, sms_fit(sms_simplify(render_text(gw, m, code), a), a));
     return 0;
 }

@@ -1,6 +1,9 @@
 #include "common/core/integrations/services/sms_length.h"
 
+#include "common/base/buf.h"
 #include "common/base/utf8.h"
+
+#include <unictype.h>
 
 #define ELLIPSIS ".."
 #define NOT_ENCODABLE SIZE_MAX
@@ -53,4 +56,37 @@ struct sms_text sms_fit(struct str text, struct arena *a)
     unicode = fitting_length(text, SMS_UNITS_MAX - strlen(ELLIPSIS), code_units);
     text = str_sub(text, 0, unicode > gsm ? unicode : gsm);
     return (struct sms_text){arena_fmt(a, STR_FMT ELLIPSIS, STR_ARG(text)), unicode > gsm};
+}
+
+static struct str plain_character(struct str character, uint32_t rune)
+{
+    static const struct {
+        const char *characters, *plain;
+    } table[] = {
+        {"`‘’‚", "'"},  {"“”„«»", "\""}, {"‐‑–—−•·", "-"}, {"…", "..."}, {"→", "->"},
+        {"≥", ">="},    {"≤", "<="},     {"×", "x"},       {"µ", "u"},   {"\t\u00a0\u202f", " "},
+        {"°\ufe0f", ""}};
+
+    if (rune >= 0x80 && character.n == 1) /* Invalid UTF-8. */
+        return STR("?");
+    for (size_t n = 0; n < ARRAY_SIZE(table); n++) {
+        if (str_contains(str_from(table[n].characters), character))
+            return str_from(table[n].plain);
+    }
+    return uc_is_general_category_withtable(rune, UC_CATEGORY_MASK_So) ? STR("*") : character;
+}
+
+struct str sms_simplify(struct str text, struct arena *a)
+{
+    struct buf plain = BUF_EMPTY;
+
+    if (fitting_length(text, SMS_UNITS_MAX, code_units) == text.n)
+        return text;
+    for (size_t at = 0, length; at < text.n; at += length) {
+        uint32_t rune;
+
+        length = utf8_decode(str_sub(text, at, text.n), &rune);
+        buf_add_str(&plain, plain_character(str_sub(text, at, at + length), rune));
+    }
+    return buf_take(&plain, a);
 }

@@ -14,3 +14,6 @@ struct sms_text {
 
 /* Uses the encoding that keeps more of the text. A shortened text ends with "..". */
 struct sms_text sms_fit(struct str text, struct arena *a);
+/* Replaces typographic punctuation and emoji in a text that is too long for UTF-16, because one
+ * such character would cost more than half of the SMS. */
+struct str sms_simplify(struct str text, struct arena *a);
