@@ -109,7 +109,17 @@ static int64_t snooze_ms_of(const struct sms_request *q)
     return q->callback.reply.verb == SMS_VERB_SNOOZE ? q->callback.reply.snooze.duration_ms : 0;
 }
 
-static void confirm(const struct sms_request *q, const struct standby_incident *last, size_t count)
+static bool has_unanswered_alerts(const struct standby_incident *i)
+{
+    STANDBY_EACH_FIRING (i, f) {
+        if (f->seen && !f->suppressed && standby_firing_is_unanswered(f))
+            return true;
+    }
+    return false;
+}
+
+static void confirm(const struct sms_request *q, const struct standby_incident *last, size_t count,
+                    bool is_partial)
 {
     struct buf text CLEARED = BUF_EMPTY;
 
@@ -122,7 +132,9 @@ static void confirm(const struct sms_request *q, const struct standby_incident *
         duration_add(&text, snooze_ms_of(q));
         buf_add_str(&text, STR("."));
     }
-    if (!standby_actions_are_effective(q->engine))
+    if (is_partial)
+        buf_add_str(&text, STR(" Newer alerts are still unacknowledged. Reply to their page too."));
+    else if (!standby_actions_are_effective(q->engine))
         buf_add_str(&text,
                     STR(" This is still being synchronized, so you may receive one more page."));
     sms_respond_when_stored(q, buf_str(&text), last->txn);
@@ -132,6 +144,7 @@ static bool answer(const struct sms_request *q, const struct sms_message *named)
 {
     const struct standby_incident *last = NULL;
     struct str why = edge_obstacle(q);
+    bool is_partial = false;
     size_t count = 0;
 
     if (why.n > 0) {
@@ -150,10 +163,11 @@ static bool answer(const struct sms_request *q, const struct sms_message *named)
             continue;
         standby_action_apply(q->engine, m->object, &action, q->now, q->out);
         last = m->object;
+        is_partial |= has_unanswered_alerts(last);
         count++;
     }
     if (last != NULL)
-        confirm(q, last, count);
+        confirm(q, last, count, is_partial);
     else
         sms_respond(q, why);
     return last != NULL;

@@ -110,6 +110,17 @@ def test_the_next_standby_step_follows_a_failed_or_missing_report(c):
     check_reports(c, EDGES, "ann")
 
 
+def test_the_confirmation_mentions_alerts_that_fired_after_the_page(c):
+    c.fire("Raid")
+    code = c.code("ann", "Raid")
+    c.fire("Raid", labels={"instance": "db2"})
+    until("the second alert", lambda: c.incident(EDGES[0], "Raid")["alerts"] == 2)
+    c.reply(EDGES[0], "ann", code)
+    until("the warning", lambda: any(text.startswith("Acknowledged: Raid. Newer alerts") for text in c.texts("ann")))
+    c.reply(EDGES[0], "ann", c.code("ann", "Raid", 1))
+    until("the confirmation", lambda: "Acknowledged: Raid." in c.texts("ann"))
+
+
 def test_one_code_acknowledges_a_standby_digest(c):
     check_digest(c, EDGES, "ann")
 
