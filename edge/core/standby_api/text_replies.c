@@ -9,6 +9,7 @@
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/drill/drill.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/messages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
@@ -173,6 +174,18 @@ static bool answer(const struct sms_request *q, const struct sms_message *named)
     return last != NULL;
 }
 
+static void log_undelivered(const struct sms_request *q, const struct sms_message *m)
+{
+    struct standby_incident *i = m->object;
+    struct standby_sent_page page = {
+        .at_wall_ms = q->now.wall_ms, .step = i->r.steps, .rejected = true};
+
+    (void)snprintf(page.id, sizeof(page.id), "%016lx", rand_u64(&edge_standby(q->engine)->rand));
+    str_copy(page.receiver, sizeof(page.receiver), m->phone->recipient);
+    str_copy(page.shown_id, sizeof(page.shown_id), str_from(standby_display_id(i)));
+    standby_page_log_add(i, &page);
+}
+
 static void report(const struct sms_request *q, const struct sms_message *named, bool delivered)
 {
     VEC_EACH (&q->messages, const struct sms_message, m) {
@@ -185,6 +198,8 @@ static void report(const struct sms_request *q, const struct sms_message *named,
 
         if (!sms_is_same_message(m, named) || !standby_texts_report(&i->texts, &text))
             continue;
+        if (!delivered)
+            log_undelivered(q, m);
         standby_incident_changed(edge_standby(q->engine), i, q->out);
         standby_reconcile_soon(edge_standby(q->engine), i, q->now);
     }

@@ -108,6 +108,8 @@ def test_one_code_acknowledges_a_global_digest(c):
 def test_the_next_standby_step_follows_a_failed_or_missing_report(c):
     c.cut("fra1")
     check_reports(c, EDGES, "ann")
+    timeline = c.get(EDGES[1], f"/api/v1/incidents/{c.incident(EDGES[1], 'LostToann')['id']}")["timeline"]
+    assert [entry["who"] for entry in timeline if entry["what"] == "page refused"] == ["ann/sms"]
 
 
 def test_the_confirmation_mentions_alerts_that_fired_after_the_page(c):
