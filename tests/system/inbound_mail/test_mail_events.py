@@ -71,6 +71,16 @@ def test_copies_share_the_default_key_and_a_later_message_does_not():
     assert first == copy != later
 
 
+def test_traps_from_devices_without_a_name_have_separate_keys():
+    def key(number, address, index):
+        trap = mail(f"trap received from <UNKNOWN>: .1.3.6.1.6.3.1.1.5.{number}",
+                    f"Host: <UNKNOWN> (UDP: [{address}]:4000{number}->[192.0.2.9]:162)\n  .1.3.6.1.2.1.2.2.1.1{index}  7")
+        return program.to_event(trap, program.find_address(CONFIG, f"snmp@{DOMAIN}")).dedup_key
+
+    for index in (".7", ".0", ""):
+        assert key(3, "192.0.2.1", index) == key(4, "192.0.2.1", index) == "192.0.2.1 7 trap" != key(3, "192.0.2.2", index)
+
+
 def test_randomly_damaged_messages_make_valid_triggers():
     rng = random.Random(1)
     for _ in range(2000):

@@ -129,6 +129,8 @@ def test_a_trap_pages_and_resolves(site):
         second = site.wait_for_page("trap", 2)["commonLabels"]
         trap(4, 7)
         site.wait_for_resolve(first["alertname"])
+        site.postfix.run("bin/snmptrap", "-v1", "-c", "change-me", f"{HOST}:{site.postfix.port}", "", HOST, "0", "0", "")
+        assert "change-me" not in json.dumps(site.wait_for_page("trap", 3))
     assert second["dedup_key"] in site.open_keys()
 
 
