@@ -1,5 +1,6 @@
 """Checks which event tocsin-mail makes of a message, and the order in which it sends events."""
 
+import base64
 import importlib.machinery
 import itertools
 import json
@@ -9,7 +10,7 @@ import time
 import types
 
 import pytest
-from saved_mails import DOMAIN, EXAMPLES, FORMATS, PROGRAM, mail
+from saved_mails import DOMAIN, EXAMPLES, FORMATS, MULTIPART, PROGRAM, mail
 
 program = types.ModuleType("tocsin_mail")
 importlib.machinery.SourceFileLoader("tocsin_mail", str(PROGRAM)).exec_module(program)
@@ -63,6 +64,18 @@ def test_a_pattern_that_never_finishes_still_pages(monkeypatch):
     f"Auto-Submitted: auto-generated\nIn-Reply-To: <page-{'0' * 32}@tocsin>"])
 def test_a_message_that_a_page_can_cause_is_ignored(header):
     assert program.to_event(f"{header}\n".encode() + mail("Down"), UPS).action == "ignore"
+
+
+@pytest.mark.parametrize("body, headers, text", [
+    (base64.b64encode("Disk 4".encode("utf-16")).decode(), "Content-Type: text/plain; charset=utf-16\nContent-Transfer-Encoding: base64",
+     "Disk 4"),
+    ("--0\n\nBanner\n--0\nContent-Type: text/html\n\n<p>Disk 4\n--0\n\nFooter\n--0--", MULTIPART, "Banner\nDisk 4\nFooter"),
+    ("--0\nContent-Type: text/html\n\n<p>HTML\n--0\n\nDisk 4\n--0--", MULTIPART.replace("mixed", "alternative"), "Disk 4"),
+    ("--0\n\n\n--0\nContent-Disposition: attachment\n\nDisk 4\n--0--", MULTIPART, "Disk 4"),
+    ("\x1b[1;31mDisk 4\x1b[0m", "Precedence: bulk", "Disk 4")])
+def test_the_subject_and_the_whole_body_are_readable(body, headers, text):
+    event = program.to_event(mail("Down", body, headers), UPS)
+    assert (event.summary, event.description) == ("Down", text)
 
 
 def test_copies_share_the_default_key_and_a_later_message_does_not():
