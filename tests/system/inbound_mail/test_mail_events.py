@@ -61,6 +61,8 @@ def test_a_pattern_that_never_finishes_still_pages(monkeypatch):
 @pytest.mark.parametrize("header", [
     "X-Tocsin: notification", "Auto-Submitted: Auto-Replied (vacation)", "Content-Type: multipart/report; report-type=delivery-status",
     "Precedence: auto_reply", "From: Mail Delivery System <Mailer-Daemon@example.org>",
+    f"x-ms-exchange-parent-message-id: <page-{'0' * 32}@tocsin>",
+    "X-MS-Exchange-Inbox-Rules-Loop: ann@example.org\nSubject: Automatic reply: Down",
     f"Auto-Submitted: auto-generated\nIn-Reply-To: <page-{'0' * 32}@tocsin>"])
 def test_a_message_that_a_page_can_cause_is_ignored(header):
     assert program.to_event(f"{header}\n".encode() + mail("Down"), UPS).action == "ignore"
@@ -76,6 +78,11 @@ def test_a_message_that_a_page_can_cause_is_ignored(header):
 def test_the_subject_and_the_whole_body_are_readable(body, headers, text):
     event = program.to_event(mail("Down", body, headers), UPS)
     assert (event.summary, event.description) == ("Down", text)
+
+
+def test_an_alert_that_an_exchange_rule_forwards_pages():
+    message = mail("FW: Down", "", "X-MS-Exchange-Inbox-Rules-Loop: ann@example.org", "X-MS-Exchange-Parent-Message-Id: <1@ups3>")
+    assert program.to_event(message, UPS).action == "trigger"
 
 
 def test_copies_share_the_default_key_and_a_later_message_does_not():
