@@ -368,7 +368,7 @@ def test_systemd_runs_the_units_as_they_ship(bare, new):
         wait_for("systemd", PATIENCE_S, m.is_up, every=1)
         m.run("cd /root; tocsinctl pki init --dir pki --trust-domain example.org; tocsinctl pki issue global g1 --dir pki\n"
               "head -c 32 /dev/urandom | base64 >cluster.key; doc=/usr/share/doc\n"
-              "install -m 0640 -t /etc/tocsin $doc/tocsin-*/examples/* pki/ca.pem pki/ca.crl pki/global.g1.* cluster.key")
+              "install -m 0640 -t /etc/tocsin $doc/tocsin-*/examples/*.yml pki/ca.pem pki/ca.crl pki/global.g1.* cluster.key")
         for name, flags in (("tocsin-edge", "--cluster.listen-address="), ("tocsin-global", FEDERATION)):
             m.write(f"/etc/default/{name}", f'ARGS="{flags}"\n')
             m.run(f"systemctl enable --now {name}")
