@@ -182,6 +182,9 @@ static void add(struct global *g, const struct user_notice_content *t, const str
         p != NULL ? arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(p->user.name), STR_ARG(to->name))
                   : to->name;
 
+    /* The status check must not attribute the result to the address that receives pages. */
+    if (t->config != NULL && strcmp(t->reason, USER_NOTICE_EDIT) == 0)
+        target = arena_fmt(a, STR_FMT " (old address)", STR_ARG(target));
     r->arena = a;
     r->tracker = t->tracker;
     r->notice = build_notice(g, t, p, to, a);

@@ -241,8 +241,10 @@ def test_colleagues_see_only_visible_contacts(w):
     assert re.search(r"carol +Carol Meyer +storage \(on call\) +\+491715550103", ctl(w, "bob", "people", "l meyer"))
 
 
-def test_a_mistyped_address_does_not_fail_the_status_check(w):
+def test_a_mistyped_or_former_address_does_not_fail_the_status_check(w):
     assert not send_code(w, "alice", "pager", "typo").body["results"][0]["accepted"]
+    assert put(w, "alice/contacts.pager", "p3", USER, skip_confirmation=True).status == 200
+    wait_for("the failed notice", PATIENCE_S, lambda: re.search("attempt failed.*user/alice/contacts.pager", w.log("g1")))
     report = w.tocsinctl("status", check=False).stdout
     assert "Receivers" in report and "alice/broken" not in report
 
