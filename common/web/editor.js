@@ -81,7 +81,7 @@ async function openEditor(title, key, createForm) {
   effect.append(element("p", { class: "soft" }, "Make a change to see its effect here. Nothing applies until you save."));
   const box = dialog(title, [element("div", { class: "editor-parts" }, fields, element("section", { class: "effect" }, element("h2", {}, "Preview"), effect))],
     { text: "Save", run: save });
-  if (setting.edit?.file_changed) changed(); // Saving the same value again resolves the conflict with the file.
+  if (setting.edit?.warning) changed(); // Saving the same value again resolves the conflict with the file.
   box.classList.add("editor");
   box.addEventListener("close", () => document.getElementById("edit")?.focus({ preventScroll: true }));
 }

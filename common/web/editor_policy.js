@@ -1,5 +1,5 @@
 /* The form for a team's escalation policy. */
-import { addMenu, durationField, iconButton, input, itemButtons, userText } from "./editor_fields.js";
+import { addMenu, checkbox, durationField, iconButton, input, itemButtons, userText } from "./editor_fields.js";
 import { element } from "./page.js";
 import { button, field, select } from "./ui.js";
 
@@ -7,7 +7,7 @@ import { button, field, select } from "./ui.js";
  * @typedef {import("./editor.js").Events} Events
  * @typedef {import("./team.js").Team} Team
  * @typedef {{notify?: Record<string, string | null>[], delay?: string, wait?: unknown}} Step
- * @typedef {{steps: Step[], repeat?: number, ack_timeout?: string | number, on_exhausted?: string}} Policy
+ * @typedef {{steps: Step[], repeat?: number, ack_timeout?: string | number, on_exhausted?: string, trial?: boolean}} Policy
  */
 
 const UNITS = { s: "seconds", m: "minutes", h: "hours", d: "days" };
@@ -91,6 +91,7 @@ export function policyForm(t, { value, choices }, on) {
   const addStep = () => on.redraw(`step-${steps.push({ notify: [] }) - 1}-add`);
   return {
     fields: () => [element("p", { class: "soft" }, "The change applies to this team, and to subteams that have no policy of their own. It also applies to open incidents."),
+      "trial" in policy ? checkbox("trial", "This is a trial policy, which wakes no one", Boolean(policy.trial), checked => { policy.trial = checked; }, on) : "",
       ...steps.map(card), button("Add step", addStep, { shape: "plus", attributes: { id: "step-add" } }), endFields(policy, t, on)],
     request: () => ({ value: policy }),
     missing() {

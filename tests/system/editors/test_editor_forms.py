@@ -138,6 +138,27 @@ def test_the_forms_keep_settings_that_they_cannot_show(w, screen):
     assert w.value(POLICY) == value | {"on_exhausted": "stop"}
 
 
+def test_a_lead_ends_a_trial(w, screen):
+    w.save_edit(POLICY, policy({"user": "dave"}) | {"trial": True})
+    screen.show(w, "teams/storage")
+    screen.tap("#edit", "#trial")
+    screen.submit()
+    assert not w.value(POLICY).get("trial")
+
+
+def test_saving_again_drops_a_removed_receiver(w, screen):
+    w.config["receivers"].append({"name": "chat", "webhook_configs": [{"url": "@RECEIVER@/chat"}]})
+    w.reload()
+    w.save_edit(POLICY, policy({"receiver": "chat"}, {"user": "dave"}))
+    w.config["receivers"].pop()
+    w.reload()
+    screen.show(w, "teams/storage")
+    screen.until("applies only in part")
+    screen.tap("#edit")
+    screen.submit()
+    assert w.api("GET", f"edits/{POLICY}")["edit"]["state"] == "active"
+
+
 def test_a_person_who_has_left_can_be_added_again(w, screen):
     w.save_edit(ROTATION, [weekly("dave", "bob", leaves={"dave": day(-20)})])
     screen.show(w, "schedules/storage")
