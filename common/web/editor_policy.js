@@ -91,7 +91,7 @@ export function policyForm(t, { value, choices }, on) {
   const addStep = () => on.redraw(`step-${steps.push({ notify: [] }) - 1}-add`);
   return {
     fields: () => [element("p", { class: "soft" }, "The change applies to this team, and to subteams that have no policy of their own. It also applies to open incidents."),
-      "trial" in policy ? checkbox("trial", "This is a trial policy, which wakes no one", Boolean(policy.trial), checked => { policy.trial = checked; }, on) : "",
+      "trial" in policy ? checkbox("trial", "Mark as a trial (recipients are still paged)", Boolean(policy.trial), checked => { policy.trial = checked; }, on) : "",
       ...steps.map(card), button("Add step", addStep, { shape: "plus", attributes: { id: "step-add" } }), endFields(policy, t, on)],
     request: () => ({ value: policy }),
     missing() {
