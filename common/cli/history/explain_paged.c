@@ -280,6 +280,17 @@ static bool is_at_wait_step(const struct explain_context *s, const struct firing
     return json_object_object_get_ex(response.json, "wait_step", NULL);
 }
 
+/* Returns the name of a global node whose history is missing, or "". Only the node that sent a page
+ * records it. */
+static struct str find_unavailable_node(const struct explain_context *s)
+{
+    VEC_EACH (&s->history_sources->all, const struct history_source, it) {
+        if (it->global && it->unavailable_reason.n > 0)
+            return it->name;
+    }
+    return STR_EMPTY;
+}
+
 /* Appends the reason why no page was sent. `vacant_site` is the result of site_without_duty. */
 static void add_reason(const struct explain_context *s, const struct firing *f,
                        struct json_object *ack, struct str vacant_site, struct buf *b,
@@ -320,6 +331,8 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
         buf_add_fmt(b, "The %s the wait step of its escalation policy, which began at %s.",
                     f->resolved_ms != 0 ? "alert resolved during" : "incident is in",
                     history_line_time(firing_last(f, "step")).p);
+    } else if (find_unavailable_node(s).n > 0) {
+        buf_add_str(b, STR("Run \"tocsinctl incidents show\" to see the state of the escalation."));
     } else if (firing_last(f, "step") != NULL) {
         buf_add_fmt(b,
                     "An escalation step started at %s, but no receiver has accepted its pages. A "
@@ -404,13 +417,22 @@ static bool explain_incident(const struct explain_context *s, const struct firin
     struct json_object *ack = find_ack(f), *page;
     struct buf suppression CLEARED = BUF_EMPTY;
     struct str vacant_site = site_without_duty(s, f, incident);
+    struct str unavailable = find_unavailable_node(s);
     size_t n;
 
     page = find(s, f, "paged", &n);
     if (page == NULL && s->receiver != NULL && explain_edge_has_receiver(s, s->receiver))
         return false;
     add_suppression(incident, &suppression, hint);
-    if (page == NULL) {
+    if (page == NULL && unavailable.n > 0) {
+        buf_add_fmt(
+            b, "Cannot determine whether %s was paged because " STR_FMT " could not be queried. ",
+            who != NULL ? who : "anyone", STR_ARG(unavailable));
+        if (hint->n > 0)
+            buf_add_fmt(b, "Currently, " STR_FMT ".", STR_ARG(buf_str(&suppression)));
+        else
+            add_reason(s, f, ack, vacant_site, b, hint);
+    } else if (page == NULL) {
         if (who != NULL)
             buf_add_fmt(b, "%s was not paged", who);
         else

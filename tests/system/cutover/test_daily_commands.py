@@ -73,11 +73,17 @@ def test_commands_use_another_node_while_the_first_is_down(d, tmp_path):
     first, both = d.url("g1"), ", ".join(d.global_url(name, credentials=True) for name in d.globals)
     assert run(first, "login", "--user=demo", "--password-file", d.path("password")).returncode == 0
     assert run(both.replace("demo@", "a,b@"), "teams").stderr.count("authentication failed") == 1
+    d.fire("fra1", "Paged", team="web", severity="page")
+    wait_for("the page", 90, lambda: "was paged at" in run(both, "explain", "Paged").stdout, every=0.3)
+    wait_for("the incident at g2", 60, lambda: "Paged" in [i["title"] for i in d.incidents("g2")])
+    answer = "whether anyone was paged because global node g1 could not" if d.duty_holder("fra1") == "g1" else "was paged at"
     d.processes["g1"].send_signal(signal.SIGSTOP)
     try:
         assert_switches(both, "teams")
     finally:
         d.kill("g1")
+    text = run(both, "explain", "Paged").stdout
+    assert answer in text and "not due yet" not in text, text
     for urls in both, first:
         for command in ("incidents list", "oncall", "report", "silence query --all-sites", "explain Slow",
                         "maintenance add a=b -d 1h -c Test"):
