@@ -3,6 +3,7 @@
 #include "common/core/alerts/alert_table.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/post_sample.h"
+#include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 
 #define SCANNED_MAX 10000
@@ -28,17 +29,24 @@ static struct str replica_label(const struct alert *a)
     return STR_EMPTY;
 }
 
-static struct str server_of(const struct alert *a, struct arena *arena)
+/* Returns whether the senders of both alerts are known, and none of them has sent both. */
+static bool have_separate_senders(const struct row_reports *a, const struct row_reports *b)
 {
-    struct str url = alert_generator_url(a, arena);
-
-    return str_sub(url, 0, str_find_char(url, '?'));
+    if (a == NULL || b == NULL)
+        return false;
+    for (size_t i = 0; i < a->reports.n; i++) {
+        for (size_t k = 0; k < b->reports.n; k++) {
+            if (a->reports.v[i].sender == b->reports.v[k].sender)
+                return false;
+        }
+    }
+    return a->reports.n > 0 && b->reports.n > 0;
 }
 
-static void check_replica_label(struct copies *all, const struct alert *a, struct str site,
-                                struct findings *f)
+static void check_replica_label(struct copies *all, const struct edge *e, const struct alert *a,
+                                struct now now, struct findings *f)
 {
-    struct str name = replica_label(a);
+    struct str name = replica_label(a), site = edge_config(e)->federation->site;
     uint64_t fp;
 
     if (name.n == 0 || all->n == COPIES_MAX)
@@ -49,7 +57,8 @@ static void check_replica_label(struct copies *all, const struct alert *a, struc
             continue;
         /* One server can also report on several replicas of a database. */
         if (!str_eq_c(name, "replica") ||
-            !str_eq(server_of(a, f->arena), server_of(all->alerts[i], f->arena)))
+            have_separate_senders(doubt_row(e, a, now, f->arena),
+                                  doubt_row(e, all->alerts[i], now, f->arena)))
             findings_add(
                 f, CHECK_SENDERS, CHECK_WARNING,
                 "Drop the label with a labeldrop rule in the sender's alert_relabel_configs.",
@@ -129,7 +138,7 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
         has_posts |= a->posted && !a->from_peer;
         if (!a->firing)
             continue;
-        check_replica_label(&copies, a, site, f);
+        check_replica_label(&copies, e, a, now, f);
         if (!is_repeated_here(a))
             continue;
         check_vmalert(a, site, f);

@@ -94,6 +94,10 @@ def test_the_replica_label_is_not_dropped(d):
     for name in "ab":
         send_twice(d, {"alertname": "DatabaseLag", "replica": name})
     d.expect("ok")
+    for severity in "page", "warning":
+        for name, server in "aa", "ab", "bb", "ba":
+            send_twice(d, {"alertname": "LagSeenByAPair", "replica": name, "severity": severity}, server=server)
+    d.expect("ok")
     for name in "ab":
         send_twice(d, {"replica": name}, server=name)
     d.expect("warning", "differ only in the label replica.*labeldrop")
