@@ -1,4 +1,4 @@
-"""Debian's Kannel with the example configuration. fakesmsc stands for the carrier and the phones. The packages are unpacked into $FETCHED."""
+"""Debian's Kannel with the example configuration. fakesmsc stands for the carrier and the phones. The packages go to $FETCHED."""
 import os
 import re
 import subprocess
