@@ -4,8 +4,6 @@
 
 #include "common/core/engine/engine.h"
 
-#define PART_DRILL "tocsin/drill"
-
 struct edge;
 struct json_writer;
 struct metrics;

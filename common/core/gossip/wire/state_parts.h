@@ -15,6 +15,7 @@
 #define PART_HEARTBEATS "tocsin/heartbeats"
 #define PART_STANDBY "tocsin/standby"
 #define PART_ROSTER "tocsin/roster"
+#define PART_DRILL "tocsin/drill"
 #define PART_SENDERS "tocsin/senders"
 #define PART_PEER_MIRRORS "tocsin/peer-mirrors"
 #define PART_ALERTS "tocsin/alerts"
