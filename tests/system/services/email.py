@@ -27,7 +27,7 @@ def serve(take):
     return server.address, server.close
 
 
-ONCE = ["From", "To", "Subject", "Date", "Message-Id", "Content-Type", "Mime-Version", "References", "In-Reply-To", "X-Team"]
+ONCE = ["From", "To", "Subject", "Date", "Message-Id", "Content-Type", "Mime-Version", "References", "In-Reply-To", "X-Team", "X-Tocsin"]
 
 
 class Service:
