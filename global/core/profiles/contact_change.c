@@ -29,9 +29,9 @@ static int read_request(struct edit_attempt *attempt, struct str user, struct ar
                                   STR_ARG(key)),
                         &attempt->change.key))
         return err_set(err, -EINVAL, "\"key\" must be the key of a contact, such as phone");
-    if (value.n == 0 || value.n > CONTACT_BYTES_MAX)
+    if (value.n == 0 || value.n > CONTACT_VALUE_MAX)
         return err_set(err, -EINVAL, "the contact must have between 1 and %d bytes",
-                       CONTACT_BYTES_MAX);
+                       CONTACT_VALUE_MAX);
     json_quote(&json, value);
     attempt->change.value = buf_take(&json, a);
     return 0;

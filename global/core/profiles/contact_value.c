@@ -68,8 +68,8 @@ int contact_value_parse(const struct profiles_config *allowed, enum contact_kind
                         struct str text, struct arena *a, struct str *ret, struct err *err)
 {
     text = str_trim(text);
-    if (text.n > CONTACT_BYTES_MAX)
-        return err_set(err, -EINVAL, "a contact can have at most %d bytes", CONTACT_BYTES_MAX);
+    if (text.n > CONTACT_VALUE_MAX)
+        return err_set(err, -EINVAL, "a contact can have at most %d bytes", CONTACT_VALUE_MAX);
     if (kind == CONTACT_OTHER && str_starts(phone_number(text, a), STR("+")))
         kind = CONTACT_PHONE;
     if (kind == CONTACT_PHONE)

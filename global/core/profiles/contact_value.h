@@ -5,7 +5,7 @@
 
 #include "global/core/profiles/contact_usage.h"
 
-#define CONTACT_BYTES_MAX 254
+#define CONTACT_VALUE_MAX 254
 
 /* Returns the normalized value, or an error for the user. */
 MUST_CHECK int contact_value_parse(const struct profiles_config *allowed, enum contact_kind kind,
