@@ -1,5 +1,6 @@
 #include "edge/core/health/probe_paths.h"
 
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/model/labels_json.h"
@@ -33,9 +34,10 @@ struct survey {
     struct arena *a, *scratch;
     struct probed_team *teams;
     struct labels typical;
-    struct labels *alerts; /* Recent alerts, with the label `site`. */
+    struct labels *alerts;      /* Recent alerts, with the label `site`. */
+    struct labels *unforwarded; /* Those alerts that may be meant to page, but are not forwarded. */
     const struct silence *const *silences;
-    size_t teams_n, alerts_n, silences_n, work;
+    size_t teams_n, alerts_n, unforwarded_n, silences_n, work;
 };
 
 /* The search for an example that belongs to the team and is forwarded. */
@@ -235,6 +237,74 @@ static struct labels typical_for(struct survey *v, struct search *s)
     return l;
 }
 
+/* Returns whether the alert would be forwarded if another team owned it. */
+static bool pages_other_team(struct survey *v, const struct probed_team *team, struct labels alert)
+{
+    struct str severity = labels_get(alert, STR("severity"));
+
+    if (str_eq(severity, labels_get(v->typical, STR("severity"))))
+        return true;
+    VEC_EACH (&team->owns, const struct matcher, m)
+        alert = labels_with(v->scratch, alert, m->name, STR_EMPTY);
+    for (size_t i = 0; i < v->teams_n && v->work < WORK_MAX; i++) {
+        struct search other = {.team = &v->teams[i]};
+        struct labels l = alert;
+
+        (void)satisfy(&other, &other.team->owns, &l, v->scratch);
+        l = labels_with(v->scratch, l, STR("severity"), severity);
+        if (other.team == team || !reaches(v, other.team, l))
+            continue;
+        /* A route that accepts every severity does not show that an unusual one should page. */
+        if (STR_IS_ONE_OF(severity, "critical", "page") ||
+            !edge_forwards(v->e, labels_with(v->scratch, l, STR("severity"), STR("?"))))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the alert is dropped even with the labels of the forwarded example, which means
+ * that another of its labels excludes it on purpose, such as env="staging". */
+static bool is_excluded(struct survey *v, const struct search *s, struct labels alert)
+{
+    LABELS_EACH (&s->example, it) {
+        if (!str_eq_c(it->name, "alertname"))
+            alert = labels_with(v->scratch, alert, it->name, it->value);
+    }
+    return !edge_forwards(v->e, alert);
+}
+
+/* The forwarded example may have labels that no real alert has, so the team's real alerts take
+ * precedence. Replaces the example if the result is PATH_DROPPED. */
+static enum path_state check_example(struct survey *v, struct search *s)
+{
+    struct str required = labels_get(s->example, STR("severity")), tried = STR_EMPTY;
+    enum path_state state = PATH_FORWARDED;
+
+    if (s->team->owns.n == 0) /* The root team also owns alerts such as Watchdog. */
+        return state;
+    for (size_t i = 0; i < v->unforwarded_n; i++, v->work++) {
+        struct labels l = v->unforwarded[i];
+        struct str severity = labels_get(l, STR("severity"));
+
+        if (v->work >= WORK_MAX)
+            return PATH_UNKNOWN;
+        if (!matchers_match(&s->team->owns, l) || !is_owner(v, s->team, l) || is_excluded(v, s, l))
+            continue;
+        state = PATH_UNKNOWN;
+        /* If the route also requires another label, such as env="prod", that may be intended. */
+        if (str_eq(severity, tried) ||
+            !edge_forwards(v->e, labels_with(v->scratch, l, STR("severity"), required)))
+            continue;
+        tried = severity;
+        if (pages_other_team(v, s->team, l)) {
+            s->example = l;
+            s->is_found = false;
+            return PATH_DROPPED;
+        }
+    }
+    return state;
+}
+
 static enum path_state find_example(struct survey *v, struct search *s)
 {
     const struct federation_config *f = v->config->federation;
@@ -247,8 +317,12 @@ static enum path_state find_example(struct survey *v, struct search *s)
         try_routes(v, s, v->config->am->root, typical);
     try_alert(v, s, seen);
     dropped = try_alerts(v, s);
-    if (s->is_found) /* The routes may exclude that one alert on purpose. */
-        return has_stopped ? PATH_UNKNOWN : PATH_FORWARDED;
+    if (s->is_found) {
+        enum path_state state = check_example(v, s);
+
+        /* The routes may exclude the previously forwarded alert on purpose. */
+        return state == PATH_FORWARDED && has_stopped ? PATH_UNKNOWN : state;
+    }
     if (v->work >= WORK_MAX)
         return PATH_UNKNOWN;
     if (has_stopped || dropped.n > 0) {
@@ -385,6 +459,19 @@ static bool read_team(const struct json_view *o, struct arena *a, struct probed_
     return true;
 }
 
+static void find_unforwarded(struct survey *v)
+{
+    v->unforwarded = ARENA_ARRAY(v->a, struct labels, PATH_ALERTS_MAX);
+    for (size_t i = 0; i < v->alerts_n; i++) {
+        struct labels l = v->alerts[i];
+
+        if (STR_IS_ONE_OF(labels_get(l, STR("severity")), "warning", "warn", "info", "none"))
+            continue;
+        if (!bypasses_routes(l) && !edge_forwards(v->e, l))
+            v->unforwarded[v->unforwarded_n++] = l;
+    }
+}
+
 static void read_inputs(struct survey *v, const struct json_view *teams)
 {
     struct alert *alert;
@@ -399,6 +486,7 @@ static void read_inputs(struct survey *v, const struct json_view *teams)
     v->alerts = ARENA_ARRAY(v->a, struct labels, PATH_ALERTS_MAX);
     while (v->alerts_n < PATH_ALERTS_MAX && alerts_next(edge_alerts(v->e), &place, &alert, 1) > 0)
         v->alerts[v->alerts_n++] = with_site(v, alert_labels(alert, v->a), v->a);
+    find_unforwarded(v);
     v->typical = labels_of_any_alert(probe_labels(v->e, v->a), v->a);
     v->silences_n = silence_set_query(edge_silence_set(v->e),
                                       &(struct silence_query){.states = BIT(SILENCE_ACTIVE)},

@@ -26,6 +26,7 @@ struct answer {
         const char *unchecked_site; /* The site of such an edge, or NULL. */
     } paths;
     bool *unreachable; /* By team index, whether a site fails to forward the team's alerts. */
+    bool *uncertain;   /* By team index, whether an edge cannot determine that. */
     struct str severities[ANSWER_SEVERITIES_MAX]; /* The severities that page. */
     size_t severities_n;
     struct json_writer w;

@@ -80,7 +80,7 @@ void answer_check_on_call(struct answer *t)
     const struct global_config *c = node_config(t->g);
     struct gaps *by_schedule = ARENA_ARRAY(t->a, struct gaps, c->schedules_n);
     bool *checked = ARENA_ARRAY(t->a, bool, c->users_n);
-    size_t covered = 0;
+    size_t covered = 0, uncertain = 0;
 
     for (size_t i = 0; i < c->schedules_n; i++) {
         struct shift shift = on_call(t->g, &c->schedules[i]);
@@ -95,8 +95,13 @@ void answer_check_on_call(struct answer *t)
         check_contacts(t, &c->teams[i], checked);
         if (c->teams[i].policy->trial)
             continue;
-        covered += t->f.counts[CHECK_ONCALL][CHECK_CRITICAL] == before && !t->unreachable[i];
+        if (t->f.counts[CHECK_ONCALL][CHECK_CRITICAL] != before || t->unreachable[i])
+            continue;
+        uncertain += t->uncertain[i];
+        covered += !t->uncertain[i];
     }
     check_trials(t);
-    t->summaries[CHECK_ONCALL] = arena_fmt(t->a, "%zu of %zu teams covered", covered, c->teams_n);
+    t->summaries[CHECK_ONCALL] =
+        arena_fmt(t->a, "%zu of %zu teams covered%s", covered, c->teams_n,
+                  uncertain > 0 ? arena_fmt(t->a, ", %zu not checked", uncertain).p : "");
 }

@@ -227,11 +227,12 @@ static void check_team(struct review *v, const struct team *team, struct edge_pa
                          "Site %s does not forward the alerts of team %s. For example, %s.",
                          e->site.p, e->p.team.p, example_text(&e->p, t->a));
         } else if (e->p.state == PATH_UNKNOWN && team->parent != NULL) {
+            t->uncertain[team->index] = true;
             count(&v->unchecked, team, e->site.p, t->a);
         }
     }
     if (by_state[PATH_FORWARDED] != NULL) {
-        v->reached += !t->unreachable[team->index];
+        v->reached += !t->unreachable[team->index] && !t->uncertain[team->index];
         build_pages(t, by_state[PATH_FORWARDED]);
     } else if (v->unchecked.last != team && !t->unreachable[team->index] &&
                !has_other_purpose(t, team)) {
@@ -246,6 +247,7 @@ void answer_check_paths(struct answer *t)
     struct review v = {.t = t};
 
     t->unreachable = ARENA_ARRAY(t->a, bool, c->teams_n);
+    t->uncertain = ARENA_ARRAY(t->a, bool, c->teams_n);
     v.silences_n = silence_set_query(global_silences_set(t->g),
                                      &(struct silence_query){.states = BIT(SILENCE_ACTIVE)},
                                      node_now(t->g), t->a, &v.silences);

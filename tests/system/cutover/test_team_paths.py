@@ -105,6 +105,20 @@ def test_a_site_with_real_alerts_has_no_route(tmp_path):
             d.expect("ok")
 
 
+def test_real_alerts_lack_the_severity_that_the_route_requires(tmp_path):
+    dropped = "Site fra1 does not forward the alerts of team storage.*DiskFull.*receiver chat.*2 of 3 teams covered"
+    with switched(tmp_path, {"fra1": ["e1"]}) as d, d.edited("alertmanager.yml", "storage, severity=page", "storage, severity=critical", FRA):
+        d.fire("fra1", "DiskFilling", team="storage", severity="warning")
+        with d.edited("alertmanager.yml", "web, severity=page", "web", FRA):
+            d.expect("ok", "3 of 3 teams covered\nforwarded for 2 teams\n")
+        d.fire("fra1", "DiskFull", team="storage", severity="page")
+        d.expect("warning", dropped)
+        with d.edited("fra1-e1.yml", "team: web, severity: page", "team: storage, severity: critical", FRA):
+            with d.edited("alertmanager.yml", "web, severity=page", "web, severity=critical", FRA):
+                d.expect("ok", "2 of 3 teams covered, 1 not checked\nforwarded for 1 team; not checked: storage at fra1")
+            d.expect("warning", dropped)
+
+
 def test_a_team_that_is_added_as_in_the_guide_is_paged(d):
     guide = GUIDE.read_text().replace("storage", "search")
     example = yaml.safe_load(textwrap.dedent(re.search(r"# alertmanager.yml\n(.*?) *```", guide, re.DOTALL)[1]))
