@@ -124,6 +124,11 @@ def test_the_first_two_lines_name_the_reason(tmp_path: Any) -> None:
                  lambda: not request(url("e2") + "/api/v2/status")[1]["cluster"]["globalNodes"][0]["answers"])
         fire("LinkDown", labels={"severity": "critical"})
         assert explain("LinkDown")[1].startswith("  " + CUT)
+        fire("PortDown", labels={"severity": "page"})
+        assert explain("PortDown")[1].startswith("  " + CUT)
+        fire("PortSlow", labels={"severity": "p2"})
+        said = "\n".join(explain("PortSlow"))
+        assert "The edge cannot reach any global node" in said and CUT not in said
     finally:
         cluster.stop()
         receiver.close()

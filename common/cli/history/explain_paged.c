@@ -1,5 +1,6 @@
 /* Explains who the global tier paged for an alert's incident, or why it did not page or stopped
  * paging. */
+#include "common/base/text/search.h"
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/json/json.h"
@@ -348,15 +349,22 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
     }
 }
 
-/* Explains a missing incident by a network partition between the site and the global tier. This
- * assumes the default configuration, in which only critical alerts are forwarded. */
+/* Explains a missing incident by a network partition between the site and the global tier. Only
+ * the edge knows which alerts it forwards, so the partition is only a hint unless the alert has a
+ * severity that usually pages. */
 static bool explain_partition(const struct explain_context *s, const struct firing *f,
-                              struct buf *b)
+                              struct buf *b, struct buf *hint)
 {
     if (s->history_sources->partition_reason.n == 0 || f->resolved_ms != 0 ||
-        !str_eq_c(labels_get(f->labels, STR("severity")), "critical") ||
         firing_last(f, "forwarded") != NULL)
         return false;
+    if (!STR_IS_ONE_OF(labels_get(f->labels, STR("severity")), "critical", "page")) {
+        buf_add_fmt(hint,
+                    "The edge cannot reach any global node (" STR_FMT
+                    "), so it cannot forward any alerts.",
+                    STR_ARG(s->history_sources->partition_reason));
+        return false;
+    }
     buf_add_fmt(b,
                 "The global tier has not paged anyone because it has not received the alert. The "
                 "edge cannot reach any global node (" STR_FMT ").",
@@ -474,7 +482,7 @@ bool explain_paged(const struct explain_context *s, const struct firing *f, stru
     struct cli_response response CLEARED_RESPONSE = {0};
 
     if (f->incident.n == 0)
-        return explain_partition(s, f, b);
+        return explain_partition(s, f, b, hint);
     if (s->now && f->resolved_ms == 0)
         get_incident(s, f, &response);
     return explain_incident(s, f, response.json, b, hint);
