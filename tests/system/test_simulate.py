@@ -65,11 +65,13 @@ def test_the_guide_shows_the_real_output(guide):
     assert (done.returncode, done.stdout) == (1, blocks("text")[0])
 
 
-@pytest.mark.parametrize(("label", "warns"), [("severity=warning", True), ("team=storage", True), ("severity=critical", False)])
+@pytest.mark.parametrize(("label", "warns"), [("severity=warning", True), ("severity=page", True), ("team=storage", True),
+                                              ("severity=critical", False)])
 def test_an_alert_that_is_not_forwarded_by_default_gets_a_warning_first(guide, label, warns):
     printed = subprocess.run([os.environ["TOCSINCTL"], "simulate", "--global.config=global.yml", "DiskFull", label], cwd=guide,
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=True).stdout
     assert printed.startswith("Warning: by default, edges forward only" if warns else "Alert:")
+    assert "pages no one" not in printed
 
 
 @pytest.mark.parametrize(("expectation", "message"), [

@@ -118,9 +118,9 @@ void simulate_print(struct json_object *result)
 {
     /* Only the edges know their forward matchers, so compare the alert with the default. */
     if (strcmp(text(member(result, "labels"), "severity"), "critical") != 0)
-        cli_warn("by default, edges forward only alerts with severity=\"critical\", so this alert "
-                 "pages no one. The following result applies only if it matches forward.matchers "
-                 "in your federation file, or is routed to forward.receivers.");
+        cli_warn("by default, edges forward only alerts with severity=\"critical\". The simulation "
+                 "cannot read your edges' settings, so it assumes that this alert is routed to "
+                 "forward.receivers or matches forward.matchers.");
     print_head(result);
     print_timeline(am_list_of(result, "timeline"));
     print_end(member(result, "end"));
