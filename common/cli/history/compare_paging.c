@@ -205,10 +205,31 @@ static void omit(struct omissions *o, size_t n, const char *noun, const char *te
         *VEC_PUSH(o) = cli_text("%s%s.", count_of(n, noun), text);
 }
 
+/* Returns the number of nodes whose history could not be read completely. */
+static size_t count_unread(const struct history_events *e)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < e->edges_n; i++) {
+        const struct history_source *node = &e->sources->all.v[i];
+
+        /* Without --global.url, the user compares only the forwarding. The entry for the global
+         * tier then shares the edge's URL. */
+        if (node->global && node->http.url == e->sources->am->http.url)
+            continue;
+        n += e->edges[i].error.n > 0 || e->edges[i].from_ms != 0;
+    }
+    return n;
+}
+
 static struct omissions find_omissions(const struct comparison *c)
 {
     struct omissions o = {0};
+    size_t unread = count_unread(c->events);
 
+    if (unread > 0)
+        *VEC_PUSH(&o) = cli_text("The history of %s, which could not be read completely.",
+                                 count_of(unread, "node"));
     if (c->takeover_ms != 0)
         *VEC_PUSH(&o) =
             cli_text("Pages before %s, because the edges have no earlier history in this period.",
@@ -326,6 +347,9 @@ static int print_comparison(const struct history_events *events, const struct cl
     differences = c.counts[COMPARED_ONLY_OLD] + c.counts[COMPARED_ONLY_FORWARDED] + c.differences.n;
     VEC_CLEAR(&omissions);
     comparison_clear(&c);
+    if (differences == 0 && count_unread(events) > 0)
+        return cli_fail("the comparison is incomplete because some history could not be read; "
+                        "fix the following problems and try again");
     return differences > 0 ? EXIT_DIFFERENT : 0;
 }
 

@@ -354,22 +354,23 @@ static const struct cli_command commands[] = {
         .name = "compare-paging",
         .args = "[MATCHER...]",
         .summary = "Compare the old pager's notifications with tocsin's pages",
-        .text = "Uses the history of a site's edges to list the alerts that were sent to the\n"
-                "old pager but were not forwarded to the global tier, and the reverse. An\n"
-                "alert that the edges suppressed for its whole duration does not count as\n"
-                "forwarded.\n\n"
-                "For the alerts in both systems, the command reports missing pages, different\n"
-                "grouping or urgency, notifications to several pagers, and recurring time\n"
-                "windows. It suggests a rule for global.yml where one helps, and ends with a\n"
-                "list of what it could not compare. Urgency comes from the current\n"
-                "configuration. Opsgenie's priorities P4 and P5 and PagerDuty's severities\n"
-                "warning and info count as low. A new rule does not split an open incident.\n\n"
-                "Only alerts that started in the period are compared. An alert that fires\n"
-                "again within 5 minutes counts once. The exit status is 2 if there are\n"
-                "differences. For the whole procedure, see docs/operate/cutover.md.\n\n" TIME_HELP
-                "\n\n"
-                "Example:\n"
-                "  tocsinctl compare-paging --since 7d team=storage",
+        .text =
+            "Uses the history of a site's edges to list the alerts that were sent to the\n"
+            "old pager but were not forwarded to the global tier, and the reverse. An\n"
+            "alert that the edges suppressed for its whole duration does not count as\n"
+            "forwarded.\n\n"
+            "For the alerts in both systems, the command reports missing pages, different\n"
+            "grouping or urgency, notifications to several pagers, and recurring time\n"
+            "windows. It suggests a rule for global.yml where one helps, and ends with a\n"
+            "list of what it could not compare. Urgency comes from the current\n"
+            "configuration. Opsgenie's priorities P4 and P5 and PagerDuty's severities\n"
+            "warning and info count as low. A new rule does not split an open incident.\n\n"
+            "Only alerts that started in the period are compared. An alert that fires\n"
+            "again within 5 minutes counts once. The exit status is 2 if there are\n"
+            "differences. Otherwise it is 1 if a node's history could not be read\n"
+            "completely. For the whole procedure, see docs/operate/cutover.md.\n\n" TIME_HELP "\n\n"
+            "Example:\n"
+            "  tocsinctl compare-paging --since 7d team=storage",
         .sets = {CLI_SET(compare_options), CLI_SET(am_options)},
         .run = compare_paging_run,
     },

@@ -165,3 +165,16 @@ def test_a_restart_is_not_a_takeover(d):
     d.wait_ready("fra1/e1", 60)
     d.fire("fra1", "AfterRestart")
     assert "Pages before" not in str(d.differences(1, [], "AfterRestart", "--since", since, ignored="not_paged")["not_compared"])
+
+
+def test_an_incomplete_comparison_fails(d):
+    d.fire("fra1", "Incomplete", case="priority", severity="minor")
+    d.fire("fra1", "Twice", case="two")
+    d.differences(1, ["more_urgent"], "Incomplete", ignored="not_paged")
+    d.differences(1, ["several_pagers"], "Twice", ignored="not_paged")
+    d.kill("g1")
+    done = d.compare("Incomplete")
+    assert done.returncode == 1 and "the comparison is incomplete" in done.stderr
+    assert "The history of 1 node" in str(json.loads(d.compare("Incomplete", "-o", "json").stdout)["not_compared"])
+    assert d.compare("Twice").returncode == 2
+    assert d.compare("Incomplete", "--global.url=").returncode == 0
