@@ -9,6 +9,7 @@ static void read_callback(const struct engine_request *r, struct arena *a)
 {
     struct str statuses[] = {STR_INIT("1"), STR_INIT("2")};
     const struct sms_gateway gw = {
+        .code_prefix = STR("G"),
         .fields = {STR("secret"), STR("from"), STR("m.0.text"), STR("id"), STR("status")},
         .delivered = {&statuses[0], 1},
         .undelivered = {&statuses[1], 1}};

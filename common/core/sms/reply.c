@@ -11,9 +11,21 @@
 static const char *const commands[] = {"1", "ack", "acked", "acknowledge", "acknowledged", NULL};
 static const char *const agreement[] = {"ok", "okay", "yes", NULL};
 
-static bool is_separator(char c)
+/* Returns the length of the separator at this position, or 0. A thumbs-up counts as punctuation, as
+ * do its skin tones and its variation selector. Other emoji do not, because they may mean "no". */
+static size_t separator_length(struct str text, size_t at)
 {
-    return ascii_is_space(c) || c == ',' || c == '!' || c == ';' || c == '"';
+    static const char *const marks[] = {",",          "!",          ";",          "\"",
+                                        "\U0001F44D", "\U0001F3FB", "\U0001F3FC", "\U0001F3FD",
+                                        "\U0001F3FE", "\U0001F3FF", "\uFE0F"};
+
+    for (size_t n = 0; n < ARRAY_SIZE(marks); n++) {
+        struct str mark = str_from(marks[n]);
+
+        if (str_starts(str_sub(text, at, text.n), mark))
+            return mark.n;
+    }
+    return ascii_is_space(text.p[at]) ? 1 : 0;
 }
 
 /* Removes the next word from *rest and returns it. A period or colon is stripped only at the end of
@@ -23,9 +35,9 @@ static struct str next_word(struct str *rest)
     size_t from = 0, to;
     struct str word;
 
-    while (from < rest->n && is_separator(rest->p[from]))
-        from++;
-    for (to = from; to < rest->n && !is_separator(rest->p[to]); to++)
+    while (from < rest->n && separator_length(*rest, from) > 0)
+        from += separator_length(*rest, from);
+    for (to = from; to < rest->n && separator_length(*rest, to) == 0; to++)
         continue;
     word = str_sub(*rest, from, to);
     *rest = str_sub(*rest, to, rest->n);

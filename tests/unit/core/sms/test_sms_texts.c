@@ -6,6 +6,7 @@
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/sms_code.h"
 #include "common/core/integrations/services/sms_length.h"
+#include "common/core/sms/callback.h"
 #include "common/core/sms/limits.h"
 #include "common/core/sms/reply.h"
 
@@ -51,6 +52,11 @@ static void only_a_clear_reply_counts(void **state UNUSED)
         int verb;
     } cases[] = {{"FRA12345678", "12345678", SMS_VERB_ACK},
                  {" Ack fra12345678.\nAnn", "12345678", SMS_VERB_ACK},
+                 {"FRA12345678 👍", "12345678", SMS_VERB_ACK},
+                 {"FRA12345678👍🏽", "12345678", SMS_VERB_ACK},
+                 {"FRA12345678 👎🏽", "12345678", SMS_VERB_UNCLEAR},
+                 {"FRA12345678 👍 but I can't", "12345678", SMS_VERB_UNCLEAR},
+                 {"👍", "", SMS_VERB_UNCLEAR},
                  {"FRA12345678 snooze 2h", "12345678", SMS_VERB_SNOOZE},
                  {"snooze FRA12345678 30 min", "12345678", SMS_VERB_SNOOZE},
                  {"FRA12345678 snooze", "12345678", SMS_VERB_UNCLEAR},
@@ -64,6 +70,31 @@ static void only_a_clear_reply_counts(void **state UNUSED)
         struct sms_coded_reply reply = sms_reply_parse_coded(str_from(cases[n].text), a);
 
         assert_true(str_eq_c(reply.digits, cases[n].digits));
+        assert_int_equal(reply.verb, cases[n].verb);
+    }
+}
+
+static void a_space_may_follow_the_prefix(void **state UNUSED)
+{
+    static const struct {
+        const char *text, *digits;
+        int verb;
+    } cases[] = {{"G+69036675", "69036675", SMS_VERB_ACK},
+                 {"ack+g++69036675", "69036675", SMS_VERB_ACK},
+                 {"G+69036675+snooze+2+h", "69036675", SMS_VERB_SNOOZE},
+                 {"G+69036675+not+mine", "69036675", SMS_VERB_UNCLEAR},
+                 {"ring+69036675", "", SMS_VERB_UNCLEAR},
+                 {"G+", "", SMS_VERB_UNCLEAR}};
+    const struct sms_gateway gw = {.code_prefix = STR("G"),
+                                   .fields = {.from = STR("from"), .text = STR("text")}};
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
+        const struct sms_fields fields = {
+            .query = http_query_parse(arena_fmt(a, "from=491&text=%s", cases[n].text), a)};
+        struct sms_coded_reply reply = sms_callback_read(&fields, &gw, a).reply;
+
+        assert_str_eq(reply.digits, cases[n].digits);
         assert_int_equal(reply.verb, cases[n].verb);
     }
 }
@@ -125,6 +156,7 @@ int main(void)
         cmocka_unit_test(no_code_is_reused_within_48_hours),
         cmocka_unit_test(a_code_depends_on_its_issuer_secret_and_recipient),
         cmocka_unit_test(only_a_clear_reply_counts),
+        cmocka_unit_test(a_space_may_follow_the_prefix),
         cmocka_unit_test(a_text_fits_one_sms),
         cmocka_unit_test(numbers_match_however_they_are_written),
         cmocka_unit_test(the_limit_ignores_repeats_and_expires),
