@@ -253,6 +253,7 @@ void defaults_add_email(struct buf *b)
 {
     buf_add_str(b, STR(IF_PAGE CALL("__tocsin_mail")));
     buf_add_str(b, STR("{{ else if " IS_USER_NOTICE " }}" CALL("__tocsin_news")));
+    buf_add_str(b, STR("{{ else if eq .NotificationReason \"test\" }}" CALL("__tocsin_news")));
     buf_add_str(b, STR("{{ else }}"));
     add_lines(b, head, ARRAY_SIZE(head));
     add_lines(b, frame, ARRAY_SIZE(frame));

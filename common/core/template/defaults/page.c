@@ -132,8 +132,26 @@
 
 /* ---- alerts ---- */
 
+/* Sets $described if the alert has a description and the title starts with its summary, as for an
+ * alert from an email. $head is the part of the summary that fits in a title (see WHOLE). */
+#define NEEDS_DESCRIPTION(alert) \
+    "{{ $head := printf \"%.64s\" " alert ".Annotations.summary }}{{ $described := false }}" \
+    "{{ if and $head " alert ".Annotations.description (le (len $head) (len $.Incident.Title)) }}" \
+        "{{ $described = eq $head (slice $.Incident.Title 0 (len $head)) }}{{ end }}"
+
+/* Sets $said to the alert's text. The start of the description, on one line, replaces a summary
+ * that the title shows completely, and follows a summary that the title truncates. */
 #define ALERT_SUMMARY(alert) \
-    alert ".Annotations.summary " alert ".Annotations.description " alert ".Annotations.message"
+    "{{ $said := or " alert ".Annotations.summary " alert ".Annotations.description " \
+        alert ".Annotations.message }}" \
+    NEEDS_DESCRIPTION(alert) "{{ if $described }}" \
+        "{{ with " alert ".Annotations.description | reReplaceAll `\\s+` ` ` | trimSpace }}" \
+            "{{ $start := printf \"%.300s\" . }}" \
+            "{{ if ne $start . }}{{ $start = printf \"%s..\" $start }}{{ end }}" \
+            "{{ if eq $said $head }}{{ $said = $start }}" \
+            "{{ else }}{{ $said = printf \"%s - %s\" $said $start }}{{ end }}" \
+        "{{ end }}" \
+    "{{ end }}"
 #define LABELS(alert) "(join \" \" " alert ".Labels.Values)"
 
 /* Sets $at to the text that distinguishes this alert from the others: its instance, or else the
@@ -162,7 +180,10 @@ static const char summaries[] =
     PAGE_REASON "@u{{ $begun := false }}"
     "{{ $most := 5 }}{{ if ne .Status \"firing\" }}{{ $most = 2 }}{{ end }}"
     "{{ with .Incident.Comment }}@l{{ with $.Incident.ByName }}{{ .@e }}: {{ end }}{{ .@e }}{{ end }}"
-    "{{ if and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
+    "{{ $shared := and (gt (len .Alerts) 1) .CommonAnnotations.summary }}"
+    "{{ if $shared }}{{ $first := index .Alerts 0 }}"
+        NEEDS_DESCRIPTION("$first") "{{ $shared = not $described }}{{ end }}"
+    "{{ if $shared }}"
         "@l{{ .CommonAnnotations.summary@e }}@l{{ .AlertsBeyond 0 }} alerts: "
         "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}"
             ALERT_IDENTITY("$alert") "{{ if $i }}, {{ end }}{{ or $at $alert.Labels.alertname@e }}"
@@ -171,7 +192,7 @@ static const char summaries[] =
     "{{ else }}"
         "{{ range $i, $alert := .Alerts }}{{ if lt $i $most }}@l"
             "{{ if gt (len $.Alerts) 1 }}- {{ end }}"
-            "{{ $said := or " ALERT_SUMMARY("$alert") " }}"
+            ALERT_SUMMARY("$alert")
             "{{ if not $said }}{{ " LABELS("$alert") "@e }}"
             "{{ else }}{{ $said@e }}"
                 "{{ if gt (len $.Alerts) 1 }}" ALERT_IDENTITY("$alert") AT
@@ -212,7 +233,7 @@ static const struct style {
  * message. */
 #define FIRST_SUMMARY \
     "{{ range $i, $alert := .Alerts }}{{ if eq $i 0 }} - " \
-    "{{ or " ALERT_SUMMARY("$alert") " " LABELS("$alert") " }}{{ end }}{{ end }}"
+    ALERT_SUMMARY("$alert") "{{ or $said " LABELS("$alert") " }}{{ end }}{{ end }}"
 
 /* ---- email ---- */
 
@@ -248,8 +269,7 @@ static const char mail[] =
     "{{ end }}{{ end }}"
     "</table>\n</body>\n</html>\n";
 
-/* The HTML email for a notice to a user, such as a change of their shifts. The subject contains
- * the essential information. */
+/* The HTML email for a test page, or for a notice to a user, such as a change of their shifts. */
 static const char notice_mail[] =
     "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
     "<meta name=\"viewport\" content=\"width=device-width\">\n"

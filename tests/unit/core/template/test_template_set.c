@@ -476,6 +476,71 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
     template_set_free(set);
 }
 
+static struct str render_notice(const struct notice *n, const char *name, enum template_mode mode,
+                                struct arena *a)
+{
+    struct template_set *set = template_set_load(NULL, 0, NULL);
+    struct template_env env = {0};
+    struct str got = STR_EMPTY;
+    struct err err = {0};
+
+    if (template_execute(set, mode, arena_fmt(a, "{{ template \"%s\" . }}", name),
+                         data_from_notice(a, n, (struct labels){0}), &env, a, &got, &err) < 0)
+        fail_msg("%s", err.text);
+    template_set_free(set);
+    return got;
+}
+
+#define TEN(text) text text text text text text text text text text
+
+static void a_description_replaces_a_summary_that_repeats_the_title(void **state UNUSED)
+{
+    static const struct {
+        const char *title, *summary, *description, *start;
+        size_t alerts;
+    } cases[] = {
+        {"On battery (0a1b2c3d)", "On battery", "Device:\n\n *ups3*\n", "Device: \\*ups3\\*\n", 1},
+        {"On battery (0a1b2c3d)", "On battery", "ups3", "- ups3\n- ups3\n", 2},
+        {"On battery (0a1b2c3d)", "On battery", " ", "On battery\nSeverity", 1},
+        {"Ups", "On battery", "ups3", "On battery\nSeverity", 1},
+        {"UpsOnBattery", "On battery", "ups3", "On battery\n2 alerts", 2},
+        {"Ü", "Ü", TEN(TEN("äöü")) "x", TEN(TEN("äöü")) "..\n", 1},
+        {TEN("Battery") "…", TEN("Battery") " low", "ups3", TEN("Battery") " low - ups3\n", 1},
+    };
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        const struct label texts[] = {{STR("description"), str_from(cases[i].description)},
+                                      {STR("summary"), str_from(cases[i].summary)}};
+        const struct notice_alert alerts[] = {{.annotations = {texts, 2}},
+                                              {.annotations = {texts, 2}}};
+        struct notice_page p = page;
+        const struct notice n = {.page = &p,
+                                 .alerts = alerts,
+                                 .alerts_n = cases[i].alerts,
+                                 .common_annotations = {texts, 2}};
+        struct str got;
+
+        p.title = str_from(cases[i].title);
+        got = render_notice(&n, "discord.default.message", TEMPLATE_TEXT, a);
+        if (!str_starts(got, str_from(cases[i].start)))
+            fail_msg("case %zu: " STR_FMT, i, STR_ARG(got));
+    }
+}
+
+static void a_test_email_shows_its_code_below_the_heading(void **state UNUSED)
+{
+    const struct label summary = {STR("summary"), STR("Enter code 12345678.")};
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct notice n = notices[MIXED];
+
+    n.reason = STR("test");
+    n.common_annotations = (struct labels){&summary, 1};
+    assert_true(
+        str_contains(render_notice(&n, "email.default.html", TEMPLATE_HTML, a),
+                     STR("from tocsin</strong></p>\n<p>Enter code 12345678.</p>\n</body>")));
+}
+
 static void the_title_has_whole_names(void **state)
 {
     static const struct str long_sites[] = {STR_INIT("a-site-with-a-very-long-name"), STR_INIT("b"),
@@ -792,6 +857,8 @@ int main(void)
         cmocka_unit_test(shift_notifications_are_short),
         cmocka_unit_test(title_without_sites_can_be_longer),
         cmocka_unit_test(long_alert_list_is_truncated_with_a_count),
+        cmocka_unit_test(a_description_replaces_a_summary_that_repeats_the_title),
+        cmocka_unit_test(a_test_email_shows_its_code_below_the_heading),
         cmocka_unit_test(the_title_has_whole_names),
         cmocka_unit_test(templates_see_the_incident_and_the_user),
         cmocka_unit_test(list_templates_accept_a_list_of_alerts),
