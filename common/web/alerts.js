@@ -5,7 +5,7 @@ import { complete } from "./complete.js";
 import { icon } from "./icons.js";
 import { parseFragment } from "./links.js";
 import * as matchers from "./matchers.js";
-import { historyFilter, shared } from "./members.js";
+import { historyFilter, oneLine, shared, summaryBelow } from "./members.js";
 import { displayName } from "./names.js";
 import { ApiError, count, timeDistance, element, link, when } from "./page.js";
 import { scrollPositions, isCurrent } from "./places.js";
@@ -158,8 +158,9 @@ function reuseIfUnchanged(response, address) {
  * @returns {HTMLElement}
  */
 function row(narrow, a, groupLabels, shownDescription) {
-  const { summary, description, message, runbook_url: runbook, ...more } = a.annotations;
-  const headline = summary || message || description || "", why = suppressionReasons(a), exactly = matchers.filter(matchers.of(a.labels));
+  const { summary: _, description, message, runbook_url: runbook, ...more } = a.annotations;
+  const headline = summaryBelow(groupLabels.alertname || "", a.annotations) || message || description || "";
+  const why = suppressionReasons(a), exactly = matchers.filter(matchers.of(a.labels));
   const links = element("div", { class: "alert-links" }, age(a.starts_at), element("a", { href: `#/silences/new?${exactly}` }, "Silence"),
     element("a", { class: "detail", href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
   if (runbook) links.append(link(runbook, "Runbook"));
@@ -167,7 +168,7 @@ function row(narrow, a, groupLabels, shownDescription) {
   const body = element("div", {});
   if (headline) body.append(element("div", { class: "text headline", title: headline }, headline));
   body.append(chips(narrow, a.labels, groupLabels));
-  if (description && description !== headline && description !== shownDescription) body.append(element("div", { class: "text soft detail" }, description));
+  if (description && oneLine(description) !== oneLine(headline) && description !== shownDescription) body.append(element("div", { class: "text soft detail" }, description));
   for (const [name, text] of Object.entries(more)) body.append(element("div", { class: "text soft detail" }, `${name}: `, link(text, text)));
   if (why.length) body.append(element("div", { class: "suppression" }, icon("muted"), " ", ...why));
   return element("li", { class: why.length ? "alert soft neutral" : `alert ${SEVERITY_TONES.get(a.labels.severity) || "neutral"}`,

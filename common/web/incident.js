@@ -3,7 +3,7 @@ import { icon } from "./icons.js";
 import { actionForm, expireOutcome, isOutcomePending, outcomeMessage } from "./incident_actions.js";
 import { escalationPath, failedPages } from "./incident_path.js";
 import { timeline } from "./incident_timeline.js";
-import { members, runbooks } from "./members.js";
+import { members, runbooks, summaryBelow } from "./members.js";
 import { displayName } from "./names.js";
 import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element } from "./page.js";
@@ -69,7 +69,7 @@ function summary(i) {
   if (i.created_by) return `Created by ${displayName(i.created_by)}${i.description ? `: ${i.description}` : "."}`;
   const described = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
   if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
-  return described ? described.annotations.summary || described.annotations.description || "" : i.alarm_summary ?? "";
+  return described ? summaryBelow(i.title, described.annotations) || described.annotations.description || "" : i.alarm_summary ?? "";
 }
 
 /**

@@ -10,6 +10,7 @@ import { badge, padded, panel } from "./ui.js";
 
 const MAX_SHOWN = 50; // Shared equally among the sites. Further alerts are only counted.
 const MAX_RUNBOOKS = 3;
+const MAX_HEADLINE = 300; // Characters of a description that replace a summary.
 const LEADING_ANNOTATIONS = ["summary", "message", "description", "runbook_url"]; // These annotations are shown first, in this order.
 
 /**
@@ -20,6 +21,21 @@ const LEADING_ANNOTATIONS = ["summary", "message", "description", "runbook_url"]
 export function shared(all) {
   const [first = {}, ...rest] = all;
   return Object.fromEntries(Object.entries(first).filter(([name, value]) => rest.length && rest.every(one => one[name] === value)));
+}
+
+/** @type {(text: string) => string} */
+export const oneLine = text => text.trim().replace(/\s+/g, " ");
+
+/**
+ * Returns the alert's summary. If the title already shows it, as for an alert from an email, returns the start of the description.
+ * @param {string} title
+ * @param {Record<string, string>} annotations
+ * @returns {string}
+ */
+export function summaryBelow(title, { summary = "", description = "" }) {
+  if (!summary || !title.startsWith(summary)) return summary;
+  const characters = Array.from(oneLine(description));
+  return characters.slice(0, MAX_HEADLINE).join("") + (characters.length > MAX_HEADLINE ? "…" : "");
 }
 
 /**

@@ -271,3 +271,19 @@ def test_an_action_at_a_killed_node_reports_the_failure(world: World, screen: Br
     screen.click("#ack")
     until_result(screen, "your action may not have been saved")
     assert screen.run("return document.getElementById('note').value") == "on it"
+
+
+def test_a_description_replaces_a_summary_that_repeats_the_title(world: World, screen: Browser) -> None:
+    mail = alert("On battery (0a1b2c3d)", "mail", "critical", "compute", 1, "On battery")
+    mail["annotations"]["description"] = "Device:\n\nups3 " + "x" * 400
+    expected = ["Device: ups3 ".ljust(300, "x") + "…"]
+    world.fire("fra1", [mail])
+    screen.open("about:blank")
+    screen.cdp("Network.setExtraHTTPHeaders", headers={})
+    screen.open(world.link("On battery"))
+    assert wait_for("the summary", 20, lambda: texts(screen, ".incident-head .lead")) == expected
+    assert texts(screen, "h1") == [mail["labels"]["alertname"]]
+
+    screen.log_in(VIEWER, PASSWORD)
+    screen.open(f"{world.cluster.url('g1')}/?alerts#/alerts?filter=instance%3Dmail")
+    assert wait_for("the alert", 20, lambda: texts(screen, ".headline")) == expected
