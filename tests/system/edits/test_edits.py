@@ -2,6 +2,7 @@
 import copy
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -228,6 +229,25 @@ def test_the_edits_of_a_removed_user_are_dormant(c):
     assert "will apply again" in c.plan()
     c.edit("reset", "--dormant", "--yes")
     assert c.edited() == ["user/cat/time_zone"]
+
+
+def test_the_documented_offboarding_resets_all_edits_of_the_user(c):
+    guide = (Path(__file__).parents[3] / "docs/operate/people.md").read_text()
+    [command] = re.findall(r"`tocsinctl edit ([^`]+)`", guide.split("## Offboard")[1].split("\n## ")[0])
+    settings = {"full_name": "Dan", "time_zone": "Asia/Tokyo", "notify": [{"receiver": "sms"}, {"receiver": "sms", "after": "5m"}]}
+    for name, value in settings.items():
+        c.set(f"user/dan/{name}", value)
+    c.set("user/dan/contacts.phone", NEW_NUMBER, "--skip-confirmation")
+    c.set("user/cat/time_zone", "Asia/Tokyo")
+    c.files["db/team.yml"]["users"].pop()
+    c.roll_out()
+    assert len(c.edited()) == 5
+
+    c.edit(*command.replace("NAME", "dan").split(), answer="y\n")
+    assert c.edited() == ["user/cat/time_zone"]
+    c.files["db/team.yml"]["users"].append(person("dan", 5))  # A new colleague with the same name inherits nothing.
+    c.roll_out()
+    assert c.setting("user/dan/contacts.phone")["value"] == "+4915100000005"
 
 
 def test_a_rejected_file_keeps_edits_and_still_locks_out_a_removed_user(c):
