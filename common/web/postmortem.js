@@ -58,7 +58,7 @@ function periodForm(query, all) {
 
 /** @param {Chart} chart */
 function siteChart({ from, interval_ms, sites }) {
-  const times = (sites[0]?.firing || []).map((_, n) => exact(new Date(Date.parse(from) + n * interval_ms).toISOString()).textContent || "");
+  const times = (sites[0]?.firing || []).map((_, n) => exact(new Date(Date.parse(from) + n * interval_ms).toJSON() ?? from).textContent || "");
   // A time with a date is long, so it needs more room on the axis.
   const every = (times[0] || "").includes(",") ? 24 : 6;
   return laneChart("postmortem-chart", ["Firing alerts", "Pages sent on standby"], sites.map(({ site, firing, standby_pages }) => ({

@@ -91,7 +91,7 @@ def hostile_round(night: Night, front: Front, view: View, at: int | None) -> lis
     address, error_allowed = view.address, view.name.startswith("error-")
     if front.broken and address.startswith("schedules"):  # A timeline cannot be drawn from invalid times.
         view, error_allowed = view._replace(clicks=()), True
-    if named := re.match(r"(?:teams|schedules)/([\w-]+)", address):
+    if named := re.match(r"(?:teams|schedules|profile)/([\w-]+)", address):
         # Some hostile values cannot be part of a URL, so the name in the address is only hostile in the first round.
         name = front.instead(named[1]) if at is None else front.same.setdefault(named[1], named[1])
         address = address.replace(named[1], urllib.parse.quote(name, safe=""), 1)
