@@ -187,6 +187,8 @@ static void describe_policy(struct builder *b, const struct team *t)
     if (p->repeat > 0)
         show(b, "repeat", arena_fmt(b->arena, "%lu", p->repeat));
     show_duration(b, "ack_timeout", p->ack_timeout_ms);
+    if (p->trial)
+        show(b, "trial", STR("true"));
     show(b, "on_exhausted", p->on_exhausted == EXHAUSTED_STOP ? STR("stop") : STR("root"));
 }
 
