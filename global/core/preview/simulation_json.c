@@ -122,7 +122,7 @@ static void put_not_simulated(struct json_writer *w, bool has_node_state)
     json_key_array(w, "not_simulated");
     json_add_str(w, STR("whether an edge forwards the alert, or suppresses it"));
     if (!has_node_state)
-        json_add_str(w, STR("schedule overrides, global silences and maintenance windows"));
+        json_add_str(w, STR("edits, schedule overrides, global silences and maintenance windows"));
     json_add_str(w, STR("other incidents, which the alert could join or be inhibited by"));
     json_add_str(w, STR("failures, such as undelivered pages and unanswered calls"));
     json_close_array(w);
