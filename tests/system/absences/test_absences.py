@@ -257,14 +257,14 @@ def test_the_web_interface_saves_an_absence_without_shifts_and_shows_a_conflict(
 def test_an_absence_without_shifts_is_replicated_stored_and_respected(world):
     """This test is last, because a node sends no notices for a while after a restart."""
     away = ["schedule", "away", "alice", f"--from={day(0)}", "--for=7d"]
-    assert ctl(world, *away, status=(1,)).stdout.split()[-1] == "bob"
-    saved = ctl(world, "schedule", "away", "bob", f"--from={day(0)}", "--for=7d", "-c", "Skiing").stdout
+    assert ctl(world, *away, status=(1,)).stdout.split()[-1] == "carol"
+    saved = ctl(world, "schedule", "away", "carol", f"--from={day(0)}", "--for=7d", "-c", "Skiing").stdout
     assert "no shifts in this period" in saved
     wait_for("the other node", PATIENCE_S, lambda: api(world, "schedules/storage", "g2")["absences"])
     restart(world, "g1", "g2")
     for node in world.globals:
-        assert re.search(rf"{saved.split()[-1]} .* none +Skiing", ctl(world, "schedule", "away", "bob", node=node).stdout)
-        assert re.search(rf"{saved.split()[-1]} .* bob", ctl(world, "schedule", "show", "storage", node=node).stdout)
-        assert ctl(world, *away, status=(1,), node=node).stdout.split()[-1] == "carol"
-        assert "bob" not in api(world, f"substitutes?user=alice&from={day(0)}", node)["overrides"][0]["candidates"]
-    assert "bob would be on call while away" in ctl(world, *away, "--substitute=bob", status=(1,)).stderr
+        assert re.search(rf"{saved.split()[-1]} .* none +Skiing", ctl(world, "schedule", "away", "carol", node=node).stdout)
+        assert re.search(rf"{saved.split()[-1]} .* carol", ctl(world, "schedule", "show", "storage", node=node).stdout)
+        assert ctl(world, *away, status=(1,), node=node).stdout.split()[-1] == "bob"
+        assert "carol" not in api(world, f"substitutes?user=alice&from={day(0)}", node)["overrides"][0]["candidates"]
+    assert "carol would be on call while away" in ctl(world, *away, "--substitute=carol", status=(1,)).stderr

@@ -99,7 +99,7 @@ def test_an_answer_from_the_link_covers_what_its_view_listed(c: OnePhone) -> Non
     join(c, "quiet")
     with urllib.request.urlopen(f"{c.url('g1')}/?i={incident}.{key}", timeout=PATIENCE_S) as response:
         view = response.read().decode()
-    assert "host=db2" in view
+    assert "host: <b>db2</b>" in view
     join(c, "db3")
     action = html.unescape(re.findall(r"action='([^']*)'><button id=ack", view)[0])
     urllib.request.urlopen(f"{c.url('g1')}/{action}", data=b"", timeout=PATIENCE_S).close()

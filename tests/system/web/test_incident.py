@@ -259,20 +259,6 @@ def test_a_view_turns_gray_when_its_incident_is_not_found(world: World, screen: 
     assert "not responding" not in screen.text()
 
 
-def test_an_action_at_a_killed_node_reports_the_failure(world: World, screen: Browser) -> None:
-    """This test must be the last one, because it leaves g1 stopped."""
-    world.fire("fra1", [critical("PumpFailed", "pump1", "infrastructure")])
-    world.until_paged("PumpFailed")
-    show(world, screen, "PumpFailed", "alice")
-    screen.type("#note", "on it")
-    world.cluster.kill("g1")
-    refresh(screen)
-    screen.until("This node is not responding")
-    screen.click("#ack")
-    until_result(screen, "your action may not have been saved")
-    assert screen.run("return document.getElementById('note').value") == "on it"
-
-
 def test_a_description_replaces_a_summary_that_repeats_the_title(world: World, screen: Browser) -> None:
     mail = alert("On battery (0a1b2c3d)", "mail", "critical", "compute", 1, "On battery")
     mail["annotations"]["description"] = "Device:\n\nups3 " + "x" * 400
@@ -287,3 +273,17 @@ def test_a_description_replaces_a_summary_that_repeats_the_title(world: World, s
     screen.log_in(VIEWER, PASSWORD)
     screen.open(f"{world.cluster.url('g1')}/?alerts#/alerts?filter=instance%3Dmail")
     assert wait_for("the alert", 20, lambda: texts(screen, ".headline")) == expected
+
+
+def test_an_action_at_a_killed_node_reports_the_failure(world: World, screen: Browser) -> None:
+    """This test must be the last one, because it leaves g1 stopped."""
+    world.fire("fra1", [critical("PumpFailed", "pump1", "infrastructure")])
+    world.until_paged("PumpFailed")
+    show(world, screen, "PumpFailed", "alice")
+    screen.type("#note", "on it")
+    world.cluster.kill("g1")
+    refresh(screen)
+    screen.until("This node is not responding")
+    screen.click("#ack")
+    until_result(screen, "your action may not have been saved")
+    assert screen.run("return document.getElementById('note').value") == "on it"
