@@ -153,7 +153,7 @@ static const char *suggested_rule(const struct difference *d)
     bool lowers = d->kind == DIFFERENCE_MORE_URGENT;
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (!kinds[d->kind].has_rule)
+    if (!kinds[d->kind].has_rule || d->example->route == NULL)
         return "";
     buf_add_str(&b, STR("matchers: ["));
     /* A route's matchers can also select urgent alerts, for example those of an earlier route. */

@@ -104,7 +104,7 @@ static int replace(struct edge *e, const struct json_view *o, int64_t version, s
     s->sent_wall_ms = standby_clamp_time(sent_ms);
     s->version = standby_clamp_time(max_i64(version, sent_ms));
     s->arena = a;
-    a = previous;
+    a = previous; /* NOLINT(clang-analyzer-deadcode.DeadStores): the cleanup frees it */
     if (out != NULL)
         stored_roster_put_row(e, out);
     return 0;

@@ -440,13 +440,14 @@ static void limit_rest(struct draft *d, const struct schedule_view *v, const str
 static struct suitability suitability_of(struct draft *d, const struct override *shift)
 {
     struct suitability s = {.rest_before_ms = REST_MS, .rest_after_ms = REST_MS};
-    const struct draft_schedule *own = schedule_of(d, shift);
+    const struct draft_schedule *own;
 
     for (size_t i = 0; i < d->added_n; i++)
         s.shifts += strcmp(d->added[i]->user, shift->user) == 0;
     draft_add(d, shift);
     s.has_problem = first_problem(d, shift).n > 0;
     remove_last(d);
+    own = schedule_of(d, shift);
     limit_rest(d, &own->after, shift, &s);
     VEC_EACH (&own->other_steps, const struct step_target, other) {
         if (other->schedule != NULL && d->rest_lookups > 0)
