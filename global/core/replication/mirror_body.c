@@ -1,6 +1,7 @@
 #include "global/core/replication/mirror_body.h"
 
 #include "common/base/arena.h"
+#include "common/base/json/json_reader.h"
 #include "global/core/replication/abridged_mirrors.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
@@ -28,11 +29,33 @@ static const char dictionary[] =
     ", round 1, step 1\"],[,\"paged\",\"\",\"step\"],[,\"resolved\",\"\","
     "\"all alerts are resolved\"]]}";
 
+/* Reads only as far as the state, which is near the start. */
+static bool is_resolved(struct str body)
+{
+    struct json_reader r;
+    struct str key, state;
+    bool ret = false;
+
+    json_reader_init(&r, body, false);
+    if (json_reader_kind(&r) != JSON_OBJECT)
+        return false;
+    json_reader_open(&r);
+    while (json_reader_key(&r, &key)) {
+        if (str_eq_c(key, "state")) {
+            ret = json_reader_get_str(&r, NULL, &state) && str_eq_c(state, "resolved");
+            break;
+        }
+        json_reader_skip(&r);
+    }
+    json_reader_clear(&r);
+    return ret;
+}
+
 static bool should_compress(const struct mirror *m, struct str body)
 {
     if (!m->kind->compresses_resolved || body.n > COMPRESSED_BODY_MAX)
         return false;
-    return !mirror_is_abridged(body) && str_contains(body, STR("\"state\":\"resolved\""));
+    return !mirror_is_abridged(body) && is_resolved(body);
 }
 
 /* `ret` must have room for c->body_n bytes. */
