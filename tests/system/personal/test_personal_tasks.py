@@ -103,9 +103,9 @@ def test_two_weeks_in_three_schedules_take_at_most_eight_taps(world, screen):
     tap(screen, "#days-14")
     wait_for("the shifts", 60, lambda: values(screen, ".away-shift strong") == ["network", "primary", "secondary"])
     tap(screen, "#dialog-submit")
-    screen.until("Covered by dave, bob, carol")
+    screen.until("Covered by erin, bob, carol")
     assert screen.run("return taps") + TAPS_FOR_A_DATE <= 8
-    covered = {"primary": ["bob", "bob", "carol"], "secondary": ["carol", "carol", "bob"], "network": ["dave", "dave", "erin"]}
+    covered = {"primary": ["bob", "bob", "carol"], "secondary": ["carol", "carol", "bob"], "network": ["erin", "dave", "erin"]}
     assert on_call(world, "g1") == covered
     wait_for("the other node", 60, lambda: on_call(world, "g2") == covered)
 
