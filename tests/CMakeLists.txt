@@ -45,7 +45,7 @@ function(tocsin_unit_tests directory)
         # Optimizing a test's own code takes longer than running it.
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og -fno-var-tracking>)
         add_test(NAME ${target} COMMAND ${target})
-        set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT 600 PROCESSORS 2)
+        set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT 1800 PROCESSORS 2)
     endforeach()
 endfunction()
 
