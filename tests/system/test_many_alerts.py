@@ -82,7 +82,8 @@ def test_a_page_at_rest_renders_nothing(tmp_path: Path) -> None:
 
         new = {"labels": {"alertname": "New", "severity": "critical"}, "annotations": {"summary": "just now"}, "endsAt": iso(DAY_S)}
         post(edge, [new])
-        assert page.until("just now").index("New critical") < page.text().index("warning 3")  # without a reload, and first
+        text = " ".join(page.until("just now").split())
+        assert text.index("New critical") < text.index("warning 3")  # without a reload, and first
         page.run("[...document.querySelectorAll('main a')].find(a => a.textContent === 'Show more (651 groups hidden)').click()")
         page.until("Show more (601 groups hidden)")
 

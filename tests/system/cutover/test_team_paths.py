@@ -107,7 +107,8 @@ def test_a_site_with_real_alerts_has_no_route(tmp_path):
 
 def test_real_alerts_lack_the_severity_that_the_route_requires(tmp_path):
     dropped = "Site fra1 does not forward the alerts of team storage.*DiskFull.*receiver chat.*2 of 3 teams covered"
-    with switched(tmp_path, {"fra1": ["e1"]}) as d, d.edited("alertmanager.yml", "storage, severity=page", "storage, severity=critical", FRA):
+    with (switched(tmp_path, {"fra1": ["e1"]}) as d,
+          d.edited("alertmanager.yml", "storage, severity=page", "storage, severity=critical", FRA)):
         d.fire("fra1", "DiskFilling", team="storage", severity="warning")
         with d.edited("alertmanager.yml", "web, severity=page", "web", FRA):
             d.expect("ok", "3 of 3 teams covered\nforwarded for 2 teams\n")
