@@ -28,7 +28,7 @@ const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"
 const STATE_LABELS = { active: "Active", silenced: "Silenced", inhibited: "Inhibited", muted: "Muted" };
 /** @type {Map<string | undefined, import("./ui.js").Tone>} */
 const SEVERITY_TONES = new Map([["critical", "critical"], ["page", "critical"], ["error", "critical"], ["warning", "warning"], ["info", "info"]]);
-// A line may have no room for all labels, so those that identify an alert come first. The severity also has a badge.
+// A line may have no room for all labels, so the identifying labels come first. The severity also has a badge.
 const LABEL_RANKS = new Map([["alertname", -3], ["instance", -2], ["site", -1], ["job", 1], ["severity", 2]]);
 const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups, or alerts per group, to request.
 // Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.

@@ -156,7 +156,7 @@ static const char *suggested_rule(const struct difference *d)
     if (!kinds[d->kind].has_rule || d->example->route == NULL)
         return "";
     buf_add_str(&b, STR("matchers: ["));
-    /* A route's matchers can also select urgent alerts, for example those of an earlier route. */
+    /* A route's matchers can also select urgent alerts, such as an earlier route's alerts. */
     if (lowers) {
         add_label_matcher(&b, d->example->labels, STR("alertname"));
         add_label_matcher(&b, d->example->labels, STR("severity"));

@@ -55,7 +55,7 @@ struct sms_message {
 };
 
 struct sms_tier {
-    /* Calls sms_add_phone for everyone whom this gateway integration may text. */
+    /* Calls sms_add_phone for each recipient of this gateway integration. */
     void (*list_phones)(struct sms_request *q, const struct receiver *r,
                         const struct receiver_integration *to);
     /* Calls sms_add_message for the messages to the phone, oldest first for each object. */

@@ -1,4 +1,4 @@
-/* Sends the text that responds to a reply. It is a request of its own, because few gateways can
+/* Sends the text that responds to a reply. It is a separate request, because few gateways can
  * forward the response to a callback. A response is reserved when its reply arrives, and is sent
  * once the outcome is known. */
 #pragma once
