@@ -2,8 +2,8 @@
 
 int position_cmp(const struct position *a, const struct position *b)
 {
-    if (a->lap != b->lap)
-        return a->lap > b->lap ? 1 : -1;
+    if (a->run != b->run)
+        return a->run > b->run ? 1 : -1;
     if (a->phase != b->phase)
         return a->phase > b->phase ? 1 : -1;
     if (a->round != b->round)

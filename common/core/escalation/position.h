@@ -9,12 +9,12 @@
 
 #define POLICY_STEPS_MAX 50
 
-/* Phase 0 is the policy of the owning team, and phase 1 is the policy of the root team. A new lap
+/* Phase 0 is the policy of the owning team, and phase 1 is the policy of the root team. A new run
  * begins whenever the escalation restarts. */
 struct position {
-    unsigned lap, phase, round;
+    unsigned run, phase, round;
     int step;             /* -1 if no step has been taken yet. */
-    unsigned first_round; /* The first round of this phase in this lap. It does not affect order. */
+    unsigned first_round; /* The first round of this phase in this run. It does not affect order. */
     bool to_acker;       /* This round pages the user who acknowledged, before the policy starts. */
     bool to_assignee;    /* With `to_acker`, the round pages the assignee instead. */
     bool skips_wait;     /* With `to_acker`, the policy then begins after its `wait` step. */

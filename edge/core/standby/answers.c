@@ -35,7 +35,7 @@ static void add_fact(struct standby_incident *i, const struct ack *from, int64_t
                     .snooze_ms = from->snooze_ms,
                     .only_extends = from->only_extends,
                     .gaps = i->facts.ends.notified,
-                    .lap = i->r.steps > 0 && i->step_mono_ms >= mono_ms ? 0 : i->facts.at.lap};
+                    .run = i->r.steps > 0 && i->step_mono_ms >= mono_ms ? 0 : i->facts.at.run};
 
     memcpy(a.id, from->id, sizeof(a.id));
     if (ack_list_find(&i->facts.acks, str_from(a.id)) == NULL)

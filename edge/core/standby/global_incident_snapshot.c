@@ -560,7 +560,7 @@ static bool is_unpaged_new_alert(const struct standby_global_state *k,
     bool has_no_run = i->due_mono_ms == TIME_NEVER || i->shared.forced;
 
     VEC_EACH (&i->shared.acks, const struct ack, a)
-        has_no_run |= !a->revoked && a->lap >= i->shared.at.lap;
+        has_no_run |= !a->revoked && a->run >= i->shared.at.run;
     VEC_EACH (&i->messages, const struct message_fact, m)
         has_no_run |= m->firings.omits_wall_ms != 0 && may_have_been_suppressed(row);
     return has_no_run && !was_named(k, i, row);

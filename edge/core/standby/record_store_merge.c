@@ -31,7 +31,7 @@ void standby_export_step(const struct edge *e, struct standby_incident *i, struc
 void standby_import_step(const struct edge *e, struct standby_incident *i, struct now now)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
-    struct position at = {.lap = i->facts.at.lap + standby_step_follows_answer(i)};
+    struct position at = {.run = i->facts.at.run + standby_step_follows_answer(i)};
     struct arena *scratch CLEARED_ARENA = arena_new(512);
     struct standby_recipients all;
 

@@ -126,7 +126,7 @@ struct standby_incident *standby_add_incident(struct standby *s, struct str id, 
     memcpy(i->r.id, id.p, id.n);
     i->title = xstrndup(title.p, title.n);
     shared_incident_init(&i->facts.shared);
-    /* Runs count from 1, so that an answer with lap 0 precedes them all. */
+    /* Runs count from 1, so that an answer with run 0 precedes them all. */
     (void)facts_add(&i->facts, &(struct new_fact){.kind = FACT_RESET, .reset.begins_run = true},
                     (struct now){0});
     i->seen = STANDBY_NOTHING_SEEN;

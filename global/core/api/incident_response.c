@@ -294,7 +294,7 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
         json_put_str(w, "team_because", owner_reason(g, i, a));
     if (i->owner.n > 0)
         json_put_u64(w, "team_changes", i->owner.n);
-    json_put_flag(w, "reassigned", i->owner.lap > 0);
+    json_put_flag(w, "reassigned", i->owner.run > 0);
     if (i->resolved ? i->owner.user[0] != '\0' : incident_holder(g, i).user != NULL)
         json_put_str(w, "given_to", str_from(i->owner.user));
 }

@@ -71,7 +71,7 @@ static void apply_answer(struct global *g, struct member *m, int64_t silenced_ms
     struct now now = node_now(g);
 
     /* The edge's copies of global silences follow the labels, and not a reassignment. */
-    if (m->incident->owner.lap == 0)
+    if (m->incident->owner.run == 0)
         m->peer_silence_ends_mono_ms =
             now.mono_ms + clamp_i64(silenced_ms, 0, ORPHAN_SILENCE_MAX_MS);
     if (silenced_ms > 0)

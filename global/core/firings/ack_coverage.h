@@ -6,9 +6,9 @@
  * if the rule sets `ack_covers: incident`.
  *
  * Alerts that no ack covers are collected for NEW_ALERTS_WAIT_MS. Then `decide` starts a
- * new lap, unless the previous lap for new alerts was too recent. That lap may page the user who
+ * new run, unless the previous run for new alerts was too recent. That run may page the user who
  * acknowledged before the policy restarts (M4). Once the new alerts have resolved,
- * an ack from an earlier lap applies again. */
+ * an ack from an earlier run applies again. */
 #pragma once
 
 #include "common/core/escalation/decide/decide.h"

@@ -50,7 +50,7 @@ static bool is_in_effect(const struct incident *i, const struct message_fact *m)
 static int64_t open_until_mono(const struct global *g, const struct incident *i)
 {
     VEC_EACH (&i->messages, const struct message_fact, m) {
-        if (is_in_effect(i, m) && m->lap == i->at.lap)
+        if (is_in_effect(i, m) && m->run == i->at.run)
             return m->open_until_mono_ms;
     }
     return node_now(g).mono_ms + FIRST_PAGE_OPEN_MS;
@@ -62,7 +62,7 @@ void named_record_message(const struct global *g, struct incident *i, const char
     struct message_fact fact = {.recipient = unconst(recipient),
                                 .sent_wall_ms = node_now(g).wall_ms,
                                 .owner = i->owner.n,
-                                .lap = i->at.lap,
+                                .run = i->at.run,
                                 .gaps = i->ends.gaps,
                                 .firings.omits_wall_ms = page_omits_wall_ms(g, i),
                                 .open_until_mono_ms = open_until_mono(g, i)};
@@ -81,7 +81,7 @@ void named_record_reminder(const struct global *g, struct incident *i, const cha
 {
     struct message_fact fact = {.recipient = unconst(recipient),
                                 .owner = i->owner.n,
-                                .lap = i->at.lap,
+                                .run = i->at.run,
                                 .gaps = i->ends.gaps};
 
     VEC_EACH (&i->messages, const struct message_fact, m) {

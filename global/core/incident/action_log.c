@@ -37,7 +37,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "by", by),
     JSON_FIELD(struct incident_action, "at_ms", at_wall_ms),
     JSON_FIELD(struct incident_action, "text", text, .optional = true),
-    JSON_FIELD(struct incident_action, "lap", at.lap, .optional = true),
+    JSON_FIELD(struct incident_action, "lap", at.run, .optional = true),
     JSON_FIELD(struct incident_action, "phase", at.phase, .optional = true),
     JSON_FIELD(struct incident_action, "round", at.round, .optional = true),
     JSON_FIELD(struct incident_action, "step", at.step, .optional = true),
@@ -284,7 +284,7 @@ void actions_metrics(const struct global *g, struct metrics *m)
 
 void action_set_position(const struct incident *i, struct incident_action *d)
 {
-    d->at.lap = i->at.lap;
+    d->at.run = i->at.run;
     d->at.phase = i->at.phase;
     d->at.round = i->at.round;
     d->at.step = i->at.step;

@@ -11,7 +11,7 @@ struct holder incident_holder(const struct global *g, const struct incident *i)
 
     if (i->owner.user[0] != '\0') {
         ret.user = global_config_find_user(node_config(g), str_from(i->owner.user));
-    } else if (i->owner.lap == 0 && system_alert_is_manual(i->system)) {
+    } else if (i->owner.run == 0 && system_alert_is_manual(i->system)) {
         struct manual_recipient to = manual_recipient_of(i->system->labels);
 
         if (strcmp(to.kind, "schedule") == 0)
@@ -29,7 +29,7 @@ bool incident_has_assignee(const struct global *g, const struct incident *i)
 
 const struct team *incident_assigned_team(const struct global *g, const struct incident *i)
 {
-    return i != NULL && i->owner.lap > 0
+    return i != NULL && i->owner.run > 0
                ? global_config_find_team(node_config(g), str_from(i->team_name))
                : NULL;
 }

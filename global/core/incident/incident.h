@@ -20,9 +20,9 @@
  * ack that is not revoked. New alerts that no ack covers make it triggered again from the time they
  * are paged until they resolve (ack_coverage.h).
  *
- * The escalation position (lap, phase, round, step) is the last step that any node has claimed.
- * Phase 0 is the owning team's policy, and phase 1 is root's policy. A new lap begins whenever the
- * policy restarts. Round numbers keep increasing across laps, so that every page has a unique key.
+ * The escalation position (run, phase, round, step) is the last step that any node has claimed.
+ * Phase 0 is the owning team's policy, and phase 1 is root's policy. A new run begins whenever the
+ * policy restarts. Round numbers keep increasing across runs, so that every page has a unique key.
  * The position determines what is due next (paging/reconcile.h), and is replicated in the
  * incident's mirror (lifecycle/incident_mirror.c). The marks list the pages of the current step,
  * and whether each was accepted. */

@@ -23,7 +23,7 @@ static bool is_person(const struct global *g, const char *target)
     return r != NULL && (person != NULL || receiver_wakes(r));
 }
 
-/* Considers the whole lap, because a new round would otherwise interrupt the inhibition. */
+/* Considers the whole run, because a new round would otherwise interrupt the inhibition. */
 static bool has_reached_person(const struct global *g, const struct incident *i)
 {
     /* A page from before a suppression does not count, because its step is about to be repeated. */

@@ -90,7 +90,7 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
                       ack_coverage_lacks_any(g, i, &a->firings, false);
     a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
     /* An earlier message does not answer the current page about new alerts. */
-    a->lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
+    a->run = i->at.run - (i->at.run > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
                           !covers_new_alerts(g, i, a));
     older_export_ack(g, i, a);
     if (a->snooze_ms > 0 && scope.message == NULL)

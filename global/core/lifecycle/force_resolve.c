@@ -57,7 +57,7 @@ static void carry_answers(struct global *g, const struct incident *from, const s
             !member_episode_is_in_set(m, &a->firings))
             continue;
         copy.gaps = to->ends.gaps;
-        copy.lap = to->at.lap;
+        copy.run = to->at.run;
         (void)facts_add_answer(&to->facts, &copy, node_now(g));
         acks_note_users(g, to);
         ack_coverage_review(g, to);

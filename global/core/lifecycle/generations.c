@@ -63,7 +63,7 @@ bool incident_resolved_elsewhere(const struct global *g, const struct member *m,
 
 bool generation_is_untouched(const struct global *g, const struct incident *i)
 {
-    return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
+    return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.run == 0 &&
            i->acks.n == 0 && i->owner.n == 0 && i->actions.n == 0 && i->paged.n == 0 &&
            !i->forced && i->known_as.n == 0 && /* No edge on standby has paged for it either. */
            !i->recovered;

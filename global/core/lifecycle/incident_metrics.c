@@ -27,7 +27,7 @@ void incident_metrics(const struct global *g, struct metrics *m)
          "Total number of incidents resolved."},
         {"tocsin_global_steps_claimed_total", steps->claims,
          "Total number of escalation steps started by this node."},
-        {"tocsin_global_new_alert_rounds_total", steps->new_alerts_laps,
+        {"tocsin_global_new_alert_rounds_total", steps->new_alerts_runs,
          "Total number of times that an escalation policy restarted because of new alerts in an "
          "acknowledged incident."},
         {"tocsin_global_owner_changes_total", t->counts.owners_changed,

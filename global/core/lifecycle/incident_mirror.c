@@ -111,7 +111,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     i->hold = standby_hold_of(g, i);
     /* There is nothing to replicate yet if every node opens the incident independently. If an edge
      * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
-    if (i->at.step < 0 && i->at.lap == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
+    if (i->at.step < 0 && i->at.run == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
         !system_alert_is_manual(i->system) && i->hold.for_ms == 0 && sent == NULL) {
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
         return true;
@@ -242,7 +242,7 @@ static unsigned merge_facts(struct global *g, struct incident *i, const struct i
     if (!was_acked && incident_acked(i) && missing == 0)
         incident_log(i, out, "covered");
     /* M4: the answer also ends a run that its node did not know yet. */
-    if (!was_acked && incident_acked(i) && remote->at.lap < i->at.lap)
+    if (!was_acked && incident_acked(i) && remote->at.run < i->at.run)
         facts_answers_end_run(&i->facts);
     if (i->ends.gaps > gaps)
         i->refired_mono_ms = past_wall_to_mono(g, i->ends.at_wall_ms);

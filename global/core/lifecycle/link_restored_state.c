@@ -118,7 +118,7 @@ void incident_start(struct global *g, struct out *out)
     incidents_sort(g);
     link_members(g);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->owner.lap > 0)
+        if (i->owner.run > 0)
             owner_apply_silences(g, i);
         restore_standings(g, i, out);
         restore_uncovered_waits(g, i);

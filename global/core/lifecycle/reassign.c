@@ -79,7 +79,7 @@ void owner_changed(struct global *g, struct incident *i, struct str previous_tea
                                 arena_fmt(out_arena(out),
                                           "previously owned by " STR_FMT ", %s node %s",
                                           STR_ARG(previous_team),
-                                          i->owner.lap > 0 ? "reassigned manually on"
+                                          i->owner.run > 0 ? "reassigned manually on"
                                                            : "moved by a configuration change on",
                                           facts_owner_node(&i->facts)),
                                 arena_fmt(out_arena(out), "%lu/%s", i->owner.n, i->owner.by));
@@ -90,23 +90,23 @@ void owner_changed(struct global *g, struct incident *i, struct str previous_tea
 }
 
 static void set_owner(struct global *g, struct incident *i, struct str team, struct str user,
-                      unsigned lap, struct out *out)
+                      unsigned run, struct out *out)
 {
     struct str previous = arena_str(out_arena(out), str_from(i->team_name));
 
-    facts_set_owner(&i->facts, (struct owner_change){team, user, str_from(node_name(g)), lap});
+    facts_set_owner(&i->facts, (struct owner_change){team, user, str_from(node_name(g)), run});
     owner_changed(g, i, previous, out);
 }
 
 void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out)
 {
     incident_reset_position(g, i, true, out);
-    set_owner(g, i, team, STR_EMPTY, i->at.lap, out);
+    set_owner(g, i, team, STR_EMPTY, i->at.run, out);
 }
 
 void owner_reassign_to_user(struct global *g, struct incident *i, struct str user, struct out *out)
 {
-    set_owner(g, i, str_from(i->team_name), user, i->owner.lap, out);
+    set_owner(g, i, str_from(i->team_name), user, i->owner.run, out);
 }
 
 void owner_review(struct global *g, struct incident *i, struct out *out)

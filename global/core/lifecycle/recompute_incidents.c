@@ -146,7 +146,7 @@ void incident_on_node_gone(struct global *g)
 void incident_on_silences_changed(struct global *g)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if ((i->system != NULL || i->owner.lap > 0) && !i->resolved)
+        if ((i->system != NULL || i->owner.run > 0) && !i->resolved)
             incident_changed(g, i);
     }
 }

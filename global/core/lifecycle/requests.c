@@ -24,8 +24,8 @@ static struct planned_pages policy_pages(const struct global *g, const struct in
     struct planned_pages pages = targets_plan(decide_recipients(in, &at), a);
 
     for (int pass = 0; pass < 2 && pages.n == 0; pass++) {
-        at = pass == 0 ? (struct position){.lap = at.lap, .phase = at.phase, .step = at.step}
-                       : (struct position){.lap = at.lap, .phase = 1};
+        at = pass == 0 ? (struct position){.run = at.run, .phase = at.phase, .step = at.step}
+                       : (struct position){.run = at.run, .phase = 1};
         for (; pages.n == 0 && (size_t)at.step < phase_policy(g, i, at.phase)->steps_n; at.step++)
             pages = targets_plan(decide_recipients(in, &at), a);
     }
@@ -59,7 +59,7 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
     if (action_is(d, ACTION_RESPONDER) || action_target(d) != NAMES_TEAM)
         return targets_plan(decide_request_recipients(in, d), a);
     copy.team = global_config_find_team(node_config(g), str_from(d->name));
-    return policy_pages(g, &copy, (struct position){.lap = i->at.lap + 1}, a);
+    return policy_pages(g, &copy, (struct position){.run = i->at.run + 1}, a);
 }
 
 static void set_recipients(struct incident_action *d, struct planned_pages pages)

@@ -38,7 +38,7 @@ static bool overrides_site(const struct incident *i)
 {
     const struct member *m;
 
-    if (i->owner.lap == 0)
+    if (i->owner.run == 0)
         return false;
     TAILQ_FOREACH (m, &i->holding, holding_link) {
         if (m->edge_suppressed && m->ignores_copy)

@@ -102,7 +102,7 @@ void suppressed_follow_resolve(struct global *g, struct incident *i, const struc
 /* Otherwise, no one is affected if the incident reopens. */
 static bool has_concerned_anyone(const struct incident *i)
 {
-    return i->at.step >= 0 || i->at.lap > 0 || i->acks.n > 0;
+    return i->at.step >= 0 || i->at.run > 0 || i->acks.n > 0;
 }
 
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,

@@ -37,7 +37,7 @@ static bool is_repetition(const struct incident *i, const struct message_fact *m
 {
     for (const struct message_fact *o = i->messages.v; o < m; o++) {
         if (!o->failed && strcmp(o->recipient, m->recipient) == 0 && o->owner == m->owner &&
-            o->lap == m->lap && o->gaps == m->gaps && firing_set_eq(&o->firings, &m->firings))
+            o->run == m->run && o->gaps == m->gaps && firing_set_eq(&o->firings, &m->firings))
             return true;
     }
     return false;
@@ -100,7 +100,7 @@ static struct answer_scope scope_of_fact(const struct incident *i, const struct 
 {
     struct answer_scope ret = {.message = m, .sent_wall_ms = m->sent_wall_ms};
 
-    if (m->owner < i->owner.n && (i->owner.lap > 0 || i->owner.user[0] != '\0'))
+    if (m->owner < i->owner.n && (i->owner.run > 0 || i->owner.user[0] != '\0'))
         ret.outdated = REASSIGNED;
     else if (message_has_ended(i, m))
         ret.outdated = FIRED_AGAIN;

@@ -19,11 +19,11 @@
 
 _Static_assert(TOKEN_MAX + 2 <= BUTTON_DATA_MAX, "a button must hold the action and the token");
 
-/* Revoked acks are counted too, because a manual escalation ends them without a new lap. A full
+/* Revoked acks are counted too, because a manual escalation ends them without a new run. A full
  * list evicts revoked acks, so all of its entries count, and the epoch never decreases. */
 unsigned incident_button_epoch(const struct incident *i)
 {
-    unsigned epoch = i->restart.lap > i->at.lap ? i->restart.lap : i->at.lap;
+    unsigned epoch = i->restart.run > i->at.run ? i->restart.run : i->at.run;
 
     VEC_EACH (&i->acks, const struct ack, a)
         epoch += a->revoked || i->acks.n >= INCIDENT_ACKS_MAX;

@@ -153,7 +153,7 @@ static void report_new_firings(struct global *g, struct incident *i, struct out 
 {
     struct str text = STR("the escalation policy had ended and starts again");
 
-    node_modules(g)->escalation_counts->new_alerts_laps++;
+    node_modules(g)->escalation_counts->new_alerts_runs++;
     if (incident_acked(i)) {
         incident_log(i, out, "uncovered");
         text = arena_fmt(out_arena(out), "%zu not covered by an acknowledgement",

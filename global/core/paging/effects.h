@@ -5,7 +5,7 @@
 #include "global/core/paging/decision.h"
 
 struct escalation_counts {
-    uint64_t claims, takeovers, terminal, new_alerts_laps, empty_rounds;
+    uint64_t claims, takeovers, terminal, new_alerts_runs, empty_rounds;
 };
 
 /* Records the result of a decide_* function, and returns whether the incident has changed. */

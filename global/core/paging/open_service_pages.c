@@ -83,7 +83,7 @@ void service_page_set_handle(const struct global *g, struct sent_page *p, struct
  * the next page to the service a new page, even if the service is only paged in a later step. */
 static uint64_t level_of(const struct incident *i)
 {
-    return (uint64_t)i->at.lap + i->severity_paged;
+    return (uint64_t)i->at.run + i->severity_paged;
 }
 
 static bool is_open(const struct global *g, const struct incident *i, const struct sent_page *p,
@@ -141,10 +141,10 @@ void service_page_begin(const struct global *g, const struct page *page, struct 
 }
 
 void service_page_resume(const struct global *g, const struct incident *i, struct sent_page *p,
-                         unsigned laps_ahead)
+                         unsigned runs_ahead)
 {
     const struct receiver_integration *to = sent_page_integration(g, p);
 
     set_open_period(g, p, to != NULL && p->key[0] != '\0' ? to->retrigger_ms : 0,
-                    level_of(i) + laps_ahead);
+                    level_of(i) + runs_ahead);
 }

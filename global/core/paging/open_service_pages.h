@@ -25,11 +25,11 @@ void service_page_continue(const struct global *g, const struct page *page, stru
                            struct arena *a);
 /* Records in `p` that the service has opened a new page, or may have opened one. */
 void service_page_begin(const struct global *g, const struct page *page, struct sent_page *p);
-/* Records that the service has resumed its own escalation of `p`. Pass 1 for `laps_ahead` if this
- * ended the acknowledgement, so that the lap that follows does not restart the service's
+/* Records that the service has resumed its own escalation of `p`. Pass 1 for `runs_ahead` if this
+ * ended the acknowledgement, so that the run that follows does not restart the service's
  * escalation. */
 void service_page_resume(const struct global *g, const struct incident *i, struct sent_page *p,
-                         unsigned laps_ahead);
+                         unsigned runs_ahead);
 /* Returns the stored address of the page, or "" if there is none or it was encrypted with a
  * different cluster secret. */
 struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a);

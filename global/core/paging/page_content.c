@@ -192,7 +192,7 @@ static struct str displayed_reason(const struct page *p, struct arena *a)
 
 static bool is_step_after_action(const struct position *at, const struct incident_action *d)
 {
-    if (at->lap != d->at.lap)
+    if (at->run != d->at.run)
         return false;
     if (at->phase == d->at.phase && at->round == d->at.round)
         return at->step == d->at.step + 1;
@@ -207,7 +207,7 @@ static bool is_caused_by(const struct page *p, const struct incident_action *d)
     if (reason_is(&p->reason, REASON_OWNER))
         return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
     if (reason_is(&p->reason, REASON_URGENCY))
-        return d->urgent && d->at.lap + 1 == p->at.lap;
+        return d->urgent && d->at.run + 1 == p->at.run;
     if (!reason_is(&p->reason, REASON_STEP) || p->reason.number > 0 ||
         !action_is(d, ACTION_ESCALATED))
         return false;

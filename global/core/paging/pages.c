@@ -180,9 +180,9 @@ static void page_key(const struct global *g, const struct incident *i, const str
         arena_fmt(a, "%s|%lu|%u|%u|%d|%.200s|%s|%zu", i->id, i->generation, i->at.phase,
                   i->at.round, i->at.step, m->target, m->reason.text, integration);
 
-    /* Partitioned nodes can use the same round number in different laps. */
-    if (i->at.lap > 0 && node_config(g)->nodes_n > 1 && node_lacking(g, CAN_OUTRANK).n == 0)
-        name = arena_fmt(a, STR_FMT "|%u", STR_ARG(name), i->at.lap);
+    /* Partitioned nodes can use the same round number in different runs. */
+    if (i->at.run > 0 && node_config(g)->nodes_n > 1 && node_lacking(g, CAN_OUTRANK).n == 0)
+        name = arena_fmt(a, STR_FMT "|%u", STR_ARG(name), i->at.run);
     sha256_hex(name.p, name.n, hex);
     memcpy(ret, hex, DEDUP_KEY_N);
     ret[DEDUP_KEY_N] = '\0';

@@ -50,7 +50,7 @@ static bool is_paused(const struct global *g, const struct incident *i)
     if (!incident_acked(i))
         return false;
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && a->lap >= i->at.lap)
+        if (!a->revoked && a->run >= i->at.run)
             return false;
     }
     return !ack_coverage_is_complete(i);

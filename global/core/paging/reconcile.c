@@ -406,7 +406,7 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
             KV("incident", incident_id(i)), KV("reason", i->terminal));
     incident_add_entry_once(
         g, i, out, "exhausted", STR_EMPTY, str_from(i->terminal),
-        arena_fmt(out_arena(out), "%u/%u/%u", i->at.lap, i->at.phase, i->at.round));
+        arena_fmt(out_arena(out), "%u/%u/%u", i->at.run, i->at.phase, i->at.round));
 }
 
 /* A page without a receiver is not in the outbox, so nothing else notices when it is due. */

@@ -68,8 +68,8 @@ static const char *why_repeats(const struct global *g, const struct incident *i,
                                const struct position *previous)
 {
     /* The first restart can differ from the steps before it, which ran outside support hours. */
-    if (i->at.lap > previous->lap)
-        return previous->lap > 0 ? "the escalation restarts whenever support hours begin" : NULL;
+    if (i->at.run > previous->run)
+        return previous->run > 0 ? "the escalation restarts whenever support hours begin" : NULL;
     if (!step_begins_repetition(g, i, previous, &i->at))
         return NULL;
     return "the root team's policy repeats until someone acknowledges";

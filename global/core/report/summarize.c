@@ -30,7 +30,7 @@ static bool is_replicated(const struct incident *i)
 {
     if (i->system != NULL && system_alert_local(i->system))
         return false;
-    return i->at.step >= 0 || i->at.lap > 0 || i->acks.n > 0 || i->forced || i->owner.n > 0 ||
+    return i->at.step >= 0 || i->at.run > 0 || i->acks.n > 0 || i->forced || i->owner.n > 0 ||
            i->known_as.n > 0 || system_alert_is_manual(i->system);
 }
 

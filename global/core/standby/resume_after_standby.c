@@ -303,7 +303,7 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
     answer.bounded = answer.lists_episodes = true;
     answer.gaps = i->ends.notified;
     /* M6: a run for new alerts continues if it has not included the answered firing. */
-    answer.lap = i->at.lap - (i->at.lap > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
+    answer.run = i->at.run - (i->at.run > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
                               (m->covered || named_awaits_page(g, i, m)));
     stream_cursors_add(&answer.firings.rows, str_from(d->r.ack.stream), &at);
     a = ack_record(g, i, &answer);

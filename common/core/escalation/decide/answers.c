@@ -16,7 +16,7 @@ bool answers_exist(const struct shared_incident *facts)
 bool answers_stop_run(const struct shared_incident *facts)
 {
     VEC_EACH (&facts->acks, const struct ack, a) {
-        if (!a->revoked && (facts->new_alerts.n == 0 || a->lap >= facts->at.lap))
+        if (!a->revoked && (facts->new_alerts.n == 0 || a->run >= facts->at.run))
             return true;
     }
     return false;
@@ -106,11 +106,11 @@ bool restart_is_pending(const struct shared_incident *facts)
 {
     const struct position *at = &facts->at;
 
-    if (facts->restart.lap != at->lap)
-        return facts->restart.lap > at->lap;
+    if (facts->restart.run != at->run)
+        return facts->restart.run > at->run;
     if (at->follows_answer && facts->restart.skip[0] != '\0')
         return !answers_exist(facts);
-    return at->lap > 0 && at->to_acker && !at->to_assignee && !answers_exist(facts);
+    return at->run > 0 && at->to_acker && !at->to_assignee && !answers_exist(facts);
 }
 
 bool answers_leave_no_run(const struct shared_incident *facts, bool had_stopped)
@@ -182,7 +182,7 @@ static bool end_other_answers(const struct decide_input *in, uint64_t lasting,
             continue;
         if ((lasting & ack_bit(&in->facts->acks, a)) == 0)
             end_answer(in, a, ret);
-        else if (a->lap >= in->facts->at.lap)
+        else if (a->run >= in->facts->at.run)
             stays_ended = true;
     }
     return stays_ended;

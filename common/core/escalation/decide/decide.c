@@ -23,7 +23,7 @@ static enum run_pause pause_at_unreachable_sites(const struct decide_input *in,
     if (in->sites.hold)
         return PAUSED_BY_RULE;
     if (!in->sites.were_heard && f->last_silent_round && f->at.step >= 0 &&
-        next->lap == f->at.lap && next->round != f->at.round)
+        next->run == f->at.run && next->round != f->at.round)
         return PAUSED_AFTER_ROOT_ROUND;
     return NOT_PAUSED;
 }

@@ -78,7 +78,7 @@ struct position decide_escalation(const struct decide_input *in, struct position
 {
     struct position at = next;
 
-    if (in->facts->at.to_acker && next.lap == in->facts->at.lap)
+    if (in->facts->at.to_acker && next.run == in->facts->at.run)
         at.step = step_after_first_person(in);
     else if (pages_someone_else(in, &next, user))
         return next;
@@ -104,7 +104,7 @@ void skip_recipients(const struct decide_input *in, const struct position *at,
 bool has_escalated(const struct incident_facts *f, struct str user)
 {
     VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (action_is(d, ACTION_ESCALATED) && d->at.lap == f->at.lap && str_eq_c(user, d->by))
+        if (action_is(d, ACTION_ESCALATED) && d->at.run == f->at.run && str_eq_c(user, d->by))
             return user.n > 0;
     }
     return false;

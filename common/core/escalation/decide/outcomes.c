@@ -174,7 +174,7 @@ static bool is_abandoned(const struct decide_input *in)
     if (!f->at.to_acker || f->at.to_assignee)
         return false;
     /* The answer ended just as this run began. */
-    if (f->at.lap > 0 && f->acks.n > 0 && !answers_exist(&f->shared))
+    if (f->at.run > 0 && f->acks.n > 0 && !answers_exist(&f->shared))
         return true;
     VEC_EACH (&f->marks, const struct mark, m) {
         if (!mark_is_requested(m) && user_may_go_first(in, target_user(m->target)))

@@ -28,7 +28,7 @@ static struct reason reason_for(const struct decide_input *in, const struct next
                                              [CAUSE_UNTRIED] = REASON_STEP,
                                              [CAUSE_RESUMED] = REASON_SUPPRESSION_ENDED};
     const struct incident_facts *f = in->facts;
-    bool is_later_run = f->at.step < 0 && f->at.lap > 0;
+    bool is_later_run = f->at.step < 0 && f->at.run > 0;
 
     if (next->cause == CAUSE_FIRED_AGAIN && !decide_step_was_running(in, in->now_ms))
         return reason_of(REASON_REOPENED);
@@ -42,7 +42,7 @@ static struct reason reason_for(const struct decide_input *in, const struct next
     if (f->at.to_acker && f->new_alerts.rounds > 0 &&
         (!f->at.to_assignee || answers_exist(&f->shared)))
         return reason_with_number(REASON_NEW_ALERTS, f->new_alerts.rounds);
-    if (follows_team_change(f, &next->at) || (is_later_run && f->owner.lap == f->at.lap))
+    if (follows_team_change(f, &next->at) || (is_later_run && f->owner.run == f->at.run))
         return reason_of(REASON_OWNER);
     return reason_of(is_later_run ? REASON_REOPENED : REASON_STEP);
 }
@@ -153,7 +153,7 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))
         step.empty_steps = f->empty_steps + 1;
-    if (step.at.lap == f->at.lap && next->cause != CAUSE_ANSWER_ENDED &&
+    if (step.at.run == f->at.run && next->cause != CAUSE_ANSWER_ENDED &&
         !cause_interrupts(next->cause))
         step.carried = carried_pages(in, &all, &ret);
     finish_step(in, next->cause, &ret);

@@ -120,7 +120,7 @@ struct contacts decide_recipients(const struct decide_input *in, const struct po
 {
     struct contacts ret = no_contacts(in);
 
-    ret.skip_parent &= at->lap <= in->facts->at.lap;
+    ret.skip_parent &= at->run <= in->facts->at.run;
     add_position(in, at, &ret);
     return ret;
 }
@@ -148,18 +148,18 @@ bool run_knows_user(const struct decide_input *in, struct str user)
     const struct incident_facts *f = in->facts;
 
     VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (d->urgent && d->at.lap + 1 == f->at.lap && str_eq_c(user, d->by))
+        if (d->urgent && d->at.run + 1 == f->at.run && str_eq_c(user, d->by))
             return true;
     }
     return notified_has_user(&f->notified, user) || f->notified.n >= NOTIFIED_MAX ||
-           (f->restart.lap == f->at.lap && str_eq_c(user, f->restart.skip));
+           (f->restart.run == f->at.run && str_eq_c(user, f->restart.skip));
 }
 
 /* ---- changes of the holder ---- */
 
 bool follows_team_change(const struct incident_facts *f, const struct position *at)
 {
-    return f->at.step < 0 && at->lap == f->at.lap && f->notified.n > 0;
+    return f->at.step < 0 && at->run == f->at.run && f->notified.n > 0;
 }
 
 /* Returns whether the team's step immediately pages a target that the run has not paged, or with

@@ -21,7 +21,7 @@ const struct incident_action *run_assignment(const struct incident_facts *f)
 
     if (d == NULL && last != NULL && last->begins_run && request_waits(f, last) &&
         strcmp(last->name, f->owner.user) == 0 &&
-        (last->at.lap == f->at.lap || (last->at.lap + 1 == f->at.lap && f->at.to_assignee)))
+        (last->at.run == f->at.run || (last->at.run + 1 == f->at.run && f->at.to_assignee)))
         d = last;
     return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
 }
@@ -31,7 +31,7 @@ static bool has_new_assignee(const struct incident_facts *f)
 {
     const struct incident_action *d = run_assignment(f);
 
-    return d != NULL && d->begins_run && d->at.lap == f->at.lap &&
+    return d != NULL && d->begins_run && d->at.run == f->at.run &&
            strcmp(d->name, f->owner.user) == 0;
 }
 
@@ -49,9 +49,9 @@ static bool is_concurrent_with_run(const struct incident_facts *f, const struct 
 /* Returns whether the request was made in the current run, or has begun it. */
 static bool is_in_run(const struct incident_facts *f, const struct incident_action *d)
 {
-    return d->at.lap >= f->at.lap ||
-           (d->at.lap + 1 == f->at.lap &&
-            (d->urgent || f->restart.lap == f->at.lap || is_concurrent_with_run(f, d)));
+    return d->at.run >= f->at.run ||
+           (d->at.run + 1 == f->at.run &&
+            (d->urgent || f->restart.run == f->at.run || is_concurrent_with_run(f, d)));
 }
 
 /* Returns whether a request still needs a step, or an unanswered escalation has ended an
@@ -61,7 +61,7 @@ static bool must_reach_root(const struct incident_facts *f)
     VEC_EACH (&f->actions, const struct incident_action, d) {
         if (action_is(d, ACTION_ESCALATED) &&
             (d->outranks ? d->acks[0] != '\0' && action_is_open(f, d) && is_in_run(f, d)
-                         : d->at.lap == f->at.lap && f->acks.n > 0))
+                         : d->at.run == f->at.run && f->acks.n > 0))
             return true;
     }
     return open_override(f) != NULL;
@@ -75,7 +75,7 @@ bool run_step_is_requested(const struct incident_facts *f)
         return true;
     if (restart_is_pending(&f->shared))
         return f->restart.skip[0] != '\0';
-    return f->at.step < 0 && (requests_wait(f) || (f->at.lap > 0 && f->owner.lap == f->at.lap));
+    return f->at.step < 0 && (requests_wait(f) || (f->at.run > 0 && f->owner.run == f->at.run));
 }
 
 const char *restarting_user(const struct incident_facts *f)
@@ -93,7 +93,7 @@ static int64_t assignee_paged_after_ms(const struct decide_input *in,
 {
     const struct incident_facts *f = in->facts;
     int64_t from_ms =
-        d->at.lap == f->at.lap ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
+        d->at.run == f->at.run ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
 
     VEC_EACH (&f->marks, const struct mark, m) { /* The request may be much older than it seems. */
         if (m->tried_after_ms > 1 && request_of_page(f, &m->reason) == d)
@@ -231,7 +231,7 @@ static bool cancels(const struct decide_input *in, const struct incident_action 
     if (action_is(d, ACTION_ESCALATED))
         return str_eq_c(target_user(m->target), d->by);
     /* M2: this page for unnamed firings belongs to the assignee's own run. */
-    if (m->reason.kind == REASON_STEP && m->reason.number > 0 && d->at.lap < in->facts->at.lap)
+    if (m->reason.kind == REASON_STEP && m->reason.number > 0 && d->at.run < in->facts->at.run)
         return false;
     return !is_being_sent(in, m) &&
            (reason_is(&m->reason, REASON_STEP) || !str_eq_c(target_user(m->target), d->name));

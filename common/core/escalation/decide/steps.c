@@ -7,7 +7,7 @@
  * holder, the root team's rounds start at 0, for compatibility with older releases. */
 void rule_begin_phase(const struct shared_incident *facts, struct position *at, unsigned phase)
 {
-    at->round = at->first_round = at->lap > 0 || facts->owner.n > 0 ? facts->rounds + 1 : 0;
+    at->round = at->first_round = at->run > 0 || facts->owner.n > 0 ? facts->rounds + 1 : 0;
     at->phase = phase;
     at->is_retry = false;
     at->step = 0;
@@ -36,7 +36,7 @@ static bool keeps_wait(enum step_cause cause)
  * uncovered firings and otherwise the assignee. */
 struct next_step rule_new_run(const struct run_state *in, enum step_cause cause)
 {
-    struct next_step next = {.exists = true, .cause = cause, .at.lap = in->facts->at.lap + 1};
+    struct next_step next = {.exists = true, .cause = cause, .at.run = in->facts->at.run + 1};
 
     rule_begin_phase(in->facts, &next.at, 0);
     next.at.follows_answer = cause == CAUSE_UNCOVERED_FIRING;
@@ -54,7 +54,7 @@ struct position rule_restart(const struct run_state *in, const char *skip)
     struct position at = rule_new_run(in, CAUSE_ANSWER_ENDED).at;
 
     if (restart_is_pending(in->facts))
-        at.lap = in->facts->restart.lap;
+        at.run = in->facts->restart.run;
     if (skip[0] != '\0' && strcmp(skip, in->facts->owner.user) == 0 &&
         !in->request.has_replaced_recipients)
         put_assignee_first(&at, false);
@@ -190,7 +190,7 @@ struct next_step rule_successor(const struct run_state *in)
     /* M1: new firings inherit nothing from the restart or the move of earlier ones. */
     if ((restart_is_pending(facts) || in->holder.inherits_run) && run_has_lost_firings(facts)) {
         next = rule_new_run(in, CAUSE_FIRED_AGAIN);
-        (void)RAISE(next.at.lap, facts->restart.lap);
+        (void)RAISE(next.at.run, facts->restart.run);
         next.delay_ms = max_i64(0, in->firings.reopened_ms - in->step.began_ms);
         return next;
     }
@@ -210,7 +210,7 @@ struct next_step rule_successor(const struct run_state *in)
         if (!in->holder.assignee_was_paged)
             put_assignee_first(&next.at, in->holder.has_assignee);
         next.at.skips_wait = false;
-        if (facts->at.lap > 0 && !run_has_lost_firings(facts))
+        if (facts->at.run > 0 && !run_has_lost_firings(facts))
             rule_skip_wait(in, &next.at);
         return next;
     }

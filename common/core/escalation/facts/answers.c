@@ -93,7 +93,7 @@ void facts_answers_end_run(struct incident_facts *f)
 {
     VEC_EACH (&f->acks, struct ack, a) {
         if (!a->revoked)
-            (void)RAISE(a->lap, f->at.lap);
+            (void)RAISE(a->run, f->at.run);
     }
 }
 

@@ -13,7 +13,7 @@ static const struct json_field fields[] = {
     FIELD(order, .optional = true),
     FIELD(target, .max = 256),
     JSON_FIELD(struct delivery, "reason", reason.text),
-    FIELD(lap, .optional = true),
+    JSON_FIELD(struct delivery, "lap", run, .optional = true),
     FIELD(phase, .optional = true),
     FIELD(round, .optional = true),
     FIELD(step, .optional = true),
@@ -74,7 +74,7 @@ static bool update(struct delivery *d, const struct delivery *from)
 
     if (moves) {
         d->order = from->order;
-        d->lap = from->lap;
+        d->run = from->run;
         d->phase = from->phase;
         d->round = from->round;
         d->step = from->step;
@@ -104,7 +104,7 @@ static struct delivery new_record(const struct incident_facts *f, const struct p
                            .target = unconst(page->target),
                            .reason = page->reason,
                            .integration = page->integration,
-                           .lap = f->at.lap,
+                           .run = f->at.run,
                            .phase = f->at.phase,
                            .round = f->at.round,
                            .step = f->at.step};
@@ -172,7 +172,7 @@ bool deliveries_latest_has_ended(const struct incident_facts *f, const char *tar
 
 bool delivery_is_in_round(const struct incident_facts *f, const struct delivery *d)
 {
-    return d->lap == f->at.lap && d->phase == f->at.phase && d->round == f->at.round;
+    return d->run == f->at.run && d->phase == f->at.phase && d->round == f->at.round;
 }
 
 bool deliveries_target_failed(const struct incident_facts *f, struct str target)
@@ -180,7 +180,7 @@ bool deliveries_target_failed(const struct incident_facts *f, struct str target)
     bool any = false;
 
     VEC_EACH (&f->deliveries, const struct delivery, d) {
-        if (d->lap != f->at.lap || !str_eq_c(target, d->target))
+        if (d->run != f->at.run || !str_eq_c(target, d->target))
             continue;
         if (!d->failed && !d->outdated)
             return false;

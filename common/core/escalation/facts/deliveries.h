@@ -25,7 +25,7 @@ struct delivery {
     struct reason reason;
     /* Escalation position when the page was accepted. Until it is accepted, the position when the
      * provider reported on it. */
-    unsigned lap, phase, round;
+    unsigned run, phase, round;
     int step;
     /* Index of the integration in the receiver. Valid only if `accepted` is set. */
     unsigned integration;
@@ -61,7 +61,7 @@ bool delivery_is_for_mark(const struct incident_facts *f, const struct delivery 
 /* Returns whether the mark's page was rejected, or was accepted and then reported as
  * undelivered. */
 bool mark_reached_nobody(const struct incident_facts *f, const struct mark *m);
-/* Returns whether the target was paged in this lap and all those pages were reported as
+/* Returns whether the target was paged in this run and all those pages were reported as
  * undelivered. Outdated deliveries are ignored. */
 bool deliveries_target_failed(const struct incident_facts *f, struct str target);
 /* Returns whether pages were sent to this integration of the target and all of them were reported

@@ -58,7 +58,7 @@ void facts_start_spacing(struct incident_facts *f, struct now now)
 
 static unsigned merge_step(struct incident_facts *f, const struct incident_facts *other, int order)
 {
-    unsigned lap = f->at.lap, changes;
+    unsigned run = f->at.run, changes;
     bool changed;
 
     if (order > 0)
@@ -66,13 +66,13 @@ static unsigned merge_step(struct incident_facts *f, const struct incident_facts
     changes = shared_incident_merge_step(&f->shared, &other->shared, order);
     if (other->at.step >= 0)
         facts_raise_rounds(f, other->at.round);
-    if (f->at.lap != lap)
+    if (f->at.run != run)
         notified_clear(&f->notified);
     /* A page that no receiver has accepted may have been canceled, so the later step decides. */
     for (size_t n = f->notified.n; order > 0 && n-- > 0;)
         notified_withdraw(&f->notified, str_from(f->notified.v[n].name));
     VEC_EACH (&other->notified, const struct notified_receiver, r) {
-        if (other->at.lap == f->at.lap && (r->accepted || order >= 0))
+        if (other->at.run == f->at.run && (r->accepted || order >= 0))
             (void)notified_add(&f->notified, str_from(r->name), r->accepted);
     }
     changed = marks_merge(f, &other->marks, order >= 0 && other->at.step >= 0);

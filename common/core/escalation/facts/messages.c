@@ -114,7 +114,7 @@ enum { AT_RECIPIENT, AT_KEY, AT_TIME, AT_CLOCK, AT_EPISODES, AT_DETAILS };
 
 static const struct json_field details[] = {
     JSON_FIELD(struct message_fact, "owner", owner, .optional = true),
-    JSON_FIELD(struct message_fact, "lap", lap, .optional = true),
+    JSON_FIELD(struct message_fact, "lap", run, .optional = true),
     JSON_FIELD(struct message_fact, "gaps", gaps, .optional = true),
     JSON_FIELD(struct message_fact, "failed", failed, .optional = true),
     JSON_FIELD(struct message_fact, "omits_ms", firings.omits_wall_ms, .optional = true),
@@ -123,7 +123,7 @@ static const struct json_field details[] = {
 static void write_message(struct json_writer *w, const struct message_fact *m, bool with_firings)
 {
     bool with_rows = with_firings && m->firings.rows.n > 0;
-    bool is_first_run = m->owner == 0 && m->lap == 0 && m->gaps == 0;
+    bool is_first_run = m->owner == 0 && m->run == 0 && m->gaps == 0;
     bool with_details = with_rows || !is_first_run || m->failed || m->firings.omits_wall_ms != 0;
 
     json_open_array(w);

@@ -18,7 +18,7 @@ struct message_fact {
 
     uint64_t clock; /* Greater than the clock of each message that its sender knew. */
     uint64_t owner; /* The incident's number of owner changes. */
-    unsigned lap;
+    unsigned run;
     unsigned gaps; /* The number of the incident's gaps that preceded the message. */
     struct firing_set firings;
     bool failed; /* The outcome: the message has certainly not arrived. */

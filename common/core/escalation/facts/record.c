@@ -61,7 +61,7 @@ void facts_set_owner(struct incident_facts *f, struct owner_change change)
     free(f->team_name);
     f->team_name = team;
     f->owner.n += change.by.n > 0;
-    f->owner.lap = change.lap;
+    f->owner.run = change.run;
     if (!str_eq_c(change.user, f->owner.user))
         str_copy(f->owner.user, sizeof(f->owner.user), change.user);
     name_change(f, change.by);
@@ -112,7 +112,7 @@ void facts_leave_step(struct incident_facts *f, const bool *carried)
 
 static void add_step(struct incident_facts *f, const struct step_fact *step, struct now now)
 {
-    if (step->at.lap > f->at.lap)
+    if (step->at.run > f->at.run)
         notified_clear(&f->notified);
     facts_leave_step(f, step->carried);
     facts_start_timers(f, now);
@@ -135,7 +135,7 @@ static void reset_position(struct incident_facts *f, bool begins_run)
         notified_clear(&f->notified);
     facts_leave_step(f, NULL);
     f->at = (struct position){
-        .lap = f->at.lap + begins_run, .round = round, .first_round = round, .step = -1};
+        .run = f->at.run + begins_run, .round = round, .first_round = round, .step = -1};
 }
 
 /* ---- pages ---- */
@@ -232,8 +232,8 @@ bool facts_add(struct incident_facts *f, const struct new_fact *fact, struct now
     case FACT_RESTART:
         facts_run_follows_gaps(f);
         f->restart = (struct incident_restart){
-            .lap = f->at.lap + 1,
-            .again = f->restart.lap > f->at.lap ? f->restart.again + 1 : 0,
+            .run = f->at.run + 1,
+            .again = f->restart.run > f->at.run ? f->restart.again + 1 : 0,
             .mono_ms = now.mono_ms};
         str_copy(f->restart.skip, sizeof(f->restart.skip), fact->restart.skip);
         break;

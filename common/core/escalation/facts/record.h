@@ -19,7 +19,7 @@ bool facts_add(struct incident_facts *f, const struct new_fact *fact, struct now
 struct owner_change {
     struct str team, user;
     struct str by; /* The node that makes the change, or "" for the first team. */
-    unsigned lap;  /* As in struct incident_owner. */
+    unsigned run;  /* As in struct incident_owner. */
 };
 
 void facts_set_owner(struct incident_facts *f, struct owner_change change);

@@ -33,7 +33,7 @@ struct incident_action {
     int64_t at_wall_ms;
     int64_t received_mono_ms; /* When this process accepted or received the action. */
     struct {
-        unsigned lap, phase, round;
+        unsigned run, phase, round;
         int step;
     } at; /* Escalation position when the action was taken. ACTION_ESCALATED and ACTION_REASSIGNED
              affect only the step that follows this position. */

@@ -34,7 +34,7 @@ struct sent_page {
     FACT uint64_t reopened_n;
     /* Wall time until which plain repeats reuse the open page instead of opening a new one. */
     FACT uint64_t open_until_s;
-    /* Sum of the incident's lap and severity when the page was opened. If that sum rises, a new
+    /* Sum of the incident's run and severity when the page was opened. If that sum rises, a new
      * page is opened. */
     FACT uint64_t level;
     /* When the service last ended an acknowledgement of this page, according to the service's

@@ -100,7 +100,7 @@ bool ack_list_merge(struct ack_list *l, const struct ack *other)
     changed |= RAISE(a->revoked, other->revoked);
     changed |= RAISE(a->snooze_ms, other->snooze_ms);
     changed |= RAISE(a->only_extends, other->only_extends);
-    changed |= RAISE(a->lap, other->lap);
+    changed |= RAISE(a->run, other->run);
     changed |= RAISE(a->bounded, other->bounded);
     changed |= RAISE(a->lists_episodes, other->lists_episodes);
     changed |= RAISE(a->message_wall_ms, other->message_wall_ms);
@@ -260,7 +260,7 @@ int shared_incident_step_cmp(const struct shared_incident *a, const struct share
 
     if (order != 0)
         return order;
-    if (a->at.lap == b->at.lap && (a->at.step < 0) != (b->at.step < 0))
+    if (a->at.run == b->at.run && (a->at.step < 0) != (b->at.step < 0))
         return a->at.step < 0 ? -1 : 1;
     return position_cmp(&a->at, &b->at);
 }
@@ -301,13 +301,13 @@ void shared_incident_merge_owner(struct shared_incident *s, const struct shared_
     const int orders[] = {COMPARE(other->owner.n, s->owner.n), strcmp(other->owner.by, s->owner.by),
                           str_cmp(str_from(other->team_name), str_from(s->team_name)),
                           strcmp(other->owner.user, s->owner.user),
-                          COMPARE(other->owner.lap, s->owner.lap)};
+                          COMPARE(other->owner.run, s->owner.run)};
 
     if (first_difference(orders, ARRAY_SIZE(orders)) <= 0)
         return;
     fact_set_text(&s->team_name, other->team_name);
     s->owner.n = other->owner.n;
-    s->owner.lap = other->owner.lap;
+    s->owner.run = other->owner.run;
     memcpy(s->owner.by, other->owner.by, sizeof(s->owner.by));
     memcpy(s->owner.user, other->owner.user, sizeof(s->owner.user));
 }
@@ -334,17 +334,17 @@ static bool merge_ends(struct incident_ends *e, const struct incident_ends *othe
     return RAISE(e->notified, other->notified) || changed;
 }
 
-/* Returns whether the other restart is for a later lap. */
+/* Returns whether the other restart is for a later run. */
 static bool merge_restart(struct incident_restart *r, const struct incident_restart *other)
 {
-    const int orders[] = {COMPARE(other->lap, r->lap), COMPARE(other->again, r->again),
+    const int orders[] = {COMPARE(other->run, r->run), COMPARE(other->again, r->again),
                           strcmp(other->skip, r->skip)};
 
     if (first_difference(orders, ARRAY_SIZE(orders)) > 0) {
         r->again = other->again;
         memcpy(r->skip, other->skip, sizeof(r->skip));
     }
-    return RAISE(r->lap, other->lap);
+    return RAISE(r->run, other->run);
 }
 
 unsigned shared_incident_merge_progress(struct shared_incident *s,

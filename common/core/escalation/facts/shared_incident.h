@@ -46,7 +46,7 @@ struct ack {
     bool lists_episodes; /* False for the ack of an older release, which has only `firings.rows`. */
     int64_t message_wall_ms; /* The `sent_wall_ms` of the answered message (messages.h), or 0. */
     unsigned gaps;           /* The number of the incident's gaps that preceded the ack. */
-    unsigned lap;            /* The lap in which the ack was given. */
+    unsigned run;            /* The run in which the ack was given. */
     /* The firing_alert_id of each covered alert. */
     struct {
         uint64_t *v;
@@ -80,9 +80,9 @@ struct ack_list {
 struct incident_owner {
     FACT uint64_t n; /* Number of owner changes. In a merge, the higher count wins. */
     FACT char by[IDENTITY_NAME_MAX + 1]; /* The ID of the last change. */
-    /* The lap that began when a user reassigned the incident to the team, or 0 if the
+    /* The run that began when a user reassigned the incident to the team, or 0 if the
      * configuration chose the team. */
-    FACT unsigned lap;
+    FACT unsigned run;
     /* The assigned user after a reassignment within the team, or "". */
     FACT char user[129];
     /* The global_config.ownership_hash under which the owner was last determined. */
@@ -93,8 +93,8 @@ struct incident_owner {
 struct incident_new_alerts {
     size_t n; /* Number of firing members that no ack covers. 0 if the incident has no ack. */
     int64_t since_mono_ms; /* When `n` became nonzero, or 0 if there are no uncovered alerts. */
-    FACT unsigned rounds;  /* Number of laps that were started for uncovered alerts. */
-    /* When the last lap for uncovered alerts began, by the claiming node's clock. */
+    FACT unsigned rounds;  /* Number of runs that were started for uncovered alerts. */
+    /* When the last run for uncovered alerts began, by the claiming node's clock. */
     FACT int64_t wall_ms;
     FACT int64_t mono_ms;         /* `wall_ms` converted to this node's monotonic clock. */
     FACT unsigned earlier_rounds; /* The part of `rounds` from before the spacing started again. */
@@ -104,8 +104,8 @@ struct incident_new_alerts {
 
 /* An acknowledgement has ended, so the policy must start again. */
 struct incident_restart {
-    unsigned lap;   /* The restart is pending until `at.lap` reaches this lap. */
-    unsigned again; /* The number of earlier restarts for the same lap, which this one replaces. */
+    unsigned run;   /* The restart is pending until `at.run` reaches this run. */
+    unsigned again; /* The number of earlier restarts for the same run, which this one replaces. */
     char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
     int64_t mono_ms;             /* When this node learned of the restart. */
 };

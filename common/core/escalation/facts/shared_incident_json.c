@@ -11,12 +11,12 @@ static const struct json_field owner[] = {
     FIELD("team", team_name),
     FIELD("owner", owner.n, .optional = true),
     FIELD("owner_by", owner.by, .optional = true),
-    FIELD("owner_lap", owner.lap, .optional = true),
+    FIELD("owner_lap", owner.run, .optional = true),
     FIELD("owner_user", owner.user, .optional = true),
 };
 
-static const struct json_field lap[] = {
-    FIELD("lap", at.lap),
+static const struct json_field run[] = {
+    FIELD("lap", at.run),
     FIELD("first_round", at.first_round),
 };
 static const struct json_field new_alerts[] = {
@@ -28,7 +28,7 @@ static const struct json_field row_only[] = {
     FIELD("new_firing_at_ms", new_alerts.firing_wall_ms, .optional = true),
 };
 static const struct json_field restart[] = {
-    FIELD("restart_lap", restart.lap, .optional = true),
+    FIELD("restart_lap", restart.run, .optional = true),
     FIELD("restart_again", restart.again, .optional = true),
     FIELD("restart_skip", restart.skip, .optional = true),
 };
@@ -107,7 +107,7 @@ static bool is_covered_by_other_ack(const struct shared_incident *i, const struc
     return false;
 }
 
-/* Writes the ack's coverage and lap. To save space, the coverage is empty if the ack is revoked or
+/* Writes the ack's coverage and run. To save space, the coverage is empty if the ack is revoked or
  * another ack includes it. */
 static void put_coverage(struct json_writer *w, const struct shared_incident *i,
                          const struct ack *a)
@@ -117,8 +117,8 @@ static void put_coverage(struct json_writer *w, const struct shared_incident *i,
     if (a->bounded)
         stream_cursors_write(
             w, "known", a->revoked || is_covered_by_other_ack(i, a) ? &nothing : &a->firings.rows);
-    if (a->lap > 0)
-        JSON_PUT(w, KV("lap", a->lap));
+    if (a->run > 0)
+        JSON_PUT(w, KV("lap", a->run));
 }
 
 static bool lists_episode(const struct firing_set *s, const struct listed_episode *e)
@@ -218,8 +218,8 @@ void shared_incident_write_mirror(struct json_writer *w, const struct shared_inc
                                   enum brevity brevity)
 {
     JSON_PUT_FIELDS(w, owner, i);
-    if (i->at.lap > 0 || i->at.first_round > 0 || i->new_alerts.rounds > 0) {
-        JSON_PUT_FIELDS(w, lap, i);
+    if (i->at.run > 0 || i->at.first_round > 0 || i->new_alerts.rounds > 0) {
+        JSON_PUT_FIELDS(w, run, i);
         JSON_PUT_FIELDS(w, new_alerts, i);
     }
     if (i->rounds > i->at.round)
@@ -249,7 +249,7 @@ void shared_incident_write_row(struct json_writer *w, const struct shared_incide
         json_close_object(w);
     }
     json_close_array(w);
-    JSON_PUT_FIELDS(w, lap, i);
+    JSON_PUT_FIELDS(w, run, i);
     JSON_PUT(w, KV("rounds", i->rounds));
     JSON_PUT_FIELDS(w, position, i);
     JSON_PUT_FIELDS(w, restart, i);
@@ -289,7 +289,7 @@ static bool read_acks(const struct json_view *list, struct shared_incident *i)
 
         if (JSON_GET_FIELDS(it, ack_fields, &a, NULL) < 0 ||
             JSON_GET_FIELDS(it, answer_fields, &a, NULL) < 0 ||
-            JSON_GET(it, NULL, INTO("lap", &a.lap), INTO_OBJECT("known", &known),
+            JSON_GET(it, NULL, INTO("lap", &a.run), INTO_OBJECT("known", &known),
                      INTO_OBJECT("episodes", &episodes)) < 0) {
             ack_clear(&a);
             all = false;
@@ -310,7 +310,7 @@ static bool read_members(const struct json_view *o, bool is_row, struct shared_i
 {
     const struct json_view *acks = NULL, *known = NULL;
 
-    if (JSON_GET_FIELDS(o, owner, i, NULL) < 0 || JSON_GET_FIELDS(o, lap, i, NULL) < 0 ||
+    if (JSON_GET_FIELDS(o, owner, i, NULL) < 0 || JSON_GET_FIELDS(o, run, i, NULL) < 0 ||
         JSON_GET_FIELDS(o, new_alerts, i, NULL) < 0 || JSON_GET_FIELDS(o, position, i, NULL) < 0 ||
         JSON_GET_FIELDS(o, restart, i, NULL) < 0 || JSON_GET_FIELDS(o, outcome, i, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("rounds", &i->rounds), INTO_ARRAY("acks", &acks),

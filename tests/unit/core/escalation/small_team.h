@@ -189,7 +189,7 @@ static inline void team_send(struct small_team *t, enum page_fate fate)
         if (!mark_is_pending(m) || m->due_mono_ms > t->now_ms ||
             !decide_owes_page(t->facts, &m->reason, false))
             continue;
-        (void)snprintf(key, sizeof(key), "%u %u %u %d %s %s", at->lap, at->phase, at->round,
+        (void)snprintf(key, sizeof(key), "%u %u %u %d %s %s", at->run, at->phase, at->round,
                        at->step, m->target, m->reason.text);
         page.key = str_from(key);
         message_facts_record(&t->facts->messages,
@@ -210,7 +210,7 @@ static inline void team_send(struct small_team *t, enum page_fate fate)
 
 static inline void team_answer(struct small_team *t, const char *user, int64_t at_ms)
 {
-    struct ack a = {.user = unconst(user), .at_wall_ms = at_ms, .lap = t->facts->at.lap};
+    struct ack a = {.user = unconst(user), .at_wall_ms = at_ms, .run = t->facts->at.run};
 
     (void)snprintf(a.id, sizeof(a.id), "%016lx", at_ms);
     if (facts_add_answer(t->facts, &a, team_now(t)))
@@ -225,7 +225,7 @@ static inline void team_request(struct small_team *t, enum incident_action_kind 
     struct incident_action d = {.by = "ann",
                                 .at_wall_ms = t->now_ms,
                                 .received_mono_ms = t->now_ms,
-                                .at = {at->lap, at->phase, at->round, at->step},
+                                .at = {at->run, at->phase, at->round, at->step},
                                 .n = number,
                                 .outranks = kind != ACTION_RESPONDER,
                                 .begins_run = kind == ACTION_REASSIGNED};
@@ -239,7 +239,7 @@ static inline void team_request(struct small_team *t, enum incident_action_kind 
     if (kind == ACTION_REASSIGNED)
         facts_set_owner(t->facts,
                         (struct owner_change){str_from(t->facts->team_name), str_from(name),
-                                              str_from(d.id), t->facts->owner.lap});
+                                              str_from(d.id), t->facts->owner.run});
 }
 
 static inline int team_compare_lines(const void *a, const void *b)

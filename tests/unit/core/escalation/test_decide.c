@@ -96,7 +96,7 @@ static const struct situation {
      {.severity_rose = true},
      {CAUSE_UNCOVERED_FIRING, 1, PRIMARY, LATER + WAIT_MS}},
     {"the end of an answer",
-     {.restart = {.lap = 1, .mono_ms = LATER}},
+     {.restart = {.run = 1, .mono_ms = LATER}},
      {0},
      {CAUSE_ANSWER_ENDED, 1, PRIMARY, LATER}},
     {"a request to escalate",
@@ -137,10 +137,10 @@ static void each_situation_has_its_next_step(void **state UNUSED)
         struct next_step next = rule_next(&in).next;
         int step = next.at.to_acker ? ONE_PERSON : next.at.step;
 
-        if (!next.exists || next.cause != s->next.cause || next.at.lap != s->next.run ||
+        if (!next.exists || next.cause != s->next.cause || next.at.run != s->next.run ||
             step != s->next.step || next.due_mono_ms != s->next.due_ms)
             fail_msg("%s: cause %d, run %u, step %d, due at %ld", s->name, (int)next.cause,
-                     next.at.lap, step, next.due_mono_ms);
+                     next.at.run, step, next.due_mono_ms);
         assert_true(position_cmp(&next.at, &s->facts.at) > 0);
     }
 }

@@ -3,7 +3,7 @@
 
 #include "tests/lib/test.h"
 
-static void orders_by_lap_phase_round_and_step(void **state UNUSED)
+static void orders_by_run_phase_round_and_step(void **state UNUSED)
 {
     static const struct position ascending[] = {
         {.step = -1},
@@ -15,8 +15,8 @@ static void orders_by_lap_phase_round_and_step(void **state UNUSED)
         {.round = UINT32_MAX, .step = 0},
         {.phase = 1, .step = 0},
         {.phase = 1, .round = 7, .step = 3},
-        {.lap = 1, .step = -1},
-        {.lap = UINT32_MAX, .step = 0},
+        {.run = 1, .step = -1},
+        {.run = UINT32_MAX, .step = 0},
     };
 
     for (size_t a = 0; a < ARRAY_SIZE(ascending); a++) {
@@ -35,7 +35,7 @@ static void ignores_the_first_round(void **state UNUSED)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(orders_by_lap_phase_round_and_step),
+        cmocka_unit_test(orders_by_run_phase_round_and_step),
         cmocka_unit_test(ignores_the_first_round),
     };
 

@@ -78,7 +78,7 @@ static const char *decision_at(struct small_team t, struct arena *a)
     ret = arena_fmt(a,
                     "%s/%s takes step %u.%u.%u.%d.%d for cause %d at %ld, answers end at %ld, and "
                     "it owes %s",
-                    t.facts->team_name, t.facts->owner.user, d.next.at.lap, d.next.at.phase,
+                    t.facts->team_name, t.facts->owner.user, d.next.at.run, d.next.at.phase,
                     d.next.at.round, d.next.at.step, d.next.at.to_acker, (int)d.next.cause,
                     max_i64(d.next.due_mono_ms, t.now_ms), d.answers_expire_ms,
                     team_owed(&t, MS_PER_DAY, a))
@@ -107,7 +107,7 @@ static void move_to_team(struct small_team *t, struct str team)
     (void)snprintf(by, sizeof(by), "%016lx", t->now_ms);
     (void)facts_add(t->facts, &(struct new_fact){FACT_RESET, .reset = {true}}, team_now(t));
     facts_set_owner(t->facts,
-                    (struct owner_change){team, STR_EMPTY, str_from(by), t->facts->at.lap});
+                    (struct owner_change){team, STR_EMPTY, str_from(by), t->facts->at.run});
 }
 
 static void act(struct small_team *t, struct rand *r, unsigned number)

@@ -31,7 +31,7 @@ static void add_ack(struct rand *r, struct shared_incident *s, unsigned id)
                     .snooze_ms = below(r, 2) * MS_PER_H,
                     .revoked = below(r, 4) == 0,
                     .bounded = below(r, 4) > 0,
-                    .lap = below(r, 2)};
+                    .run = below(r, 2)};
 
     if (a.bounded)
         add_rows(r, &a.firings.rows);
@@ -48,11 +48,11 @@ static struct shared_incident draw(struct rand *r)
         .team_name = xstrdup(below(r, 2) ? "db" : "net"),
         .owner = {.n = below(r, 2),
                   .by = {(char)('a' + below(r, 2))},
-                  .lap = below(r, 2),
+                  .run = below(r, 2),
                   .user = {(char)('u' * below(r, 2))}},
         .new_alerts = {.rounds = below(r, 2), .wall_ms = below(r, 3)},
-        .restart = {.lap = below(r, 2), .skip = {(char)('u' * below(r, 2))}},
-        .at = {.lap = 1 + below(r, 2),
+        .restart = {.run = below(r, 2), .skip = {(char)('u' * below(r, 2))}},
+        .at = {.run = 1 + below(r, 2),
                .phase = below(r, 2),
                .round = 1,
                .step = (int)below(r, 2) - 1,

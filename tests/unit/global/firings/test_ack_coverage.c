@@ -77,9 +77,9 @@ static void an_ack_covers_only_the_alerts_its_node_knew(void **state)
     world_clear(&w);
 }
 
-/* A later lap runs to the end of the policy like the first lap, and no two pages have the same
+/* A later run runs to the end of the policy like the first run, and no two pages have the same
  * dedup key. */
-static void a_new_lap_runs_the_whole_policy(void **state)
+static void a_new_run_runs_the_whole_policy(void **state)
 {
     struct world w;
 
@@ -91,7 +91,7 @@ static void a_new_lap_runs_the_whole_policy(void **state)
     assert_int_equal(newest(&w)->at.phase, 0);
     run(&w, 1);
     assert_int_equal(newest(&w)->at.phase, 1);
-    assert_int_equal(newest(&w)->at.lap, 1);
+    assert_int_equal(newest(&w)->at.run, 1);
     for (size_t a = 0; a < w.sent.n; a++) {
         const char *key = strstr(w.sent.v[a].body, "\"dedup_key\":\"");
 
@@ -196,7 +196,7 @@ static void a_new_alert_that_resolves_quickly_is_not_paged(void **state)
 
 /* Each new alert fires after the previous one has been paged and acknowledged. `apart_min` lists
  * the expected minutes between consecutive pages. */
-static void the_interval_between_laps_increases(void **state)
+static void the_interval_between_runs_increases(void **state)
 {
     static const int64_t apart_min[] = {5, 10, 20, 40, 60, 60};
     struct world w;
@@ -226,7 +226,7 @@ static void the_interval_between_laps_increases(void **state)
     world_clear(&w);
 }
 
-static void a_higher_severity_skips_the_interval_between_laps(void **state)
+static void a_higher_severity_skips_the_interval_between_runs(void **state)
 {
     struct world w;
 
@@ -472,7 +472,7 @@ static void a_refired_alert_stays_covered_after_a_database_loss(void **state)
     world_clear(&b);
 }
 
-/* Lets g1 start a new lap and crash. g2 (world `b`) takes over and runs until its next step is
+/* Lets g1 start a new run and crash. g2 (world `b`) takes over and runs until its next step is
  * due. */
 static void take_over(const char *config, struct world *b)
 {
@@ -493,7 +493,7 @@ static void take_over(const char *config, struct world *b)
         relay_all(&ab, &a, b);
     }
     assert_non_null(strstr(last_page(&a)->body, "\"reason\":\"new_alerts:1\""));
-    assert_int_equal(newest(b)->at.lap, 1);
+    assert_int_equal(newest(b)->at.run, 1);
     assert_int_equal(newest(b)->new_alerts.rounds, 1);
     assert_string_equal(incident_state(newest(b)), "triggered");
     world_clear(&a);
@@ -502,7 +502,7 @@ static void take_over(const char *config, struct world *b)
     advance_with_duty(b, fra_e1, UUID_A, 1000);
 }
 
-static void the_next_node_continues_a_lap(void **state)
+static void the_next_node_continues_a_run(void **state)
 {
     struct world b;
 
@@ -547,12 +547,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_ack_covers_only_the_alerts_its_node_knew),
-        cmocka_unit_test(a_new_lap_runs_the_whole_policy),
+        cmocka_unit_test(a_new_run_runs_the_whole_policy),
         cmocka_unit_test(a_known_alert_stays_covered),
         cmocka_unit_test(rows_sent_ahead_of_the_backlog_are_covered),
         cmocka_unit_test(a_new_alert_that_resolves_quickly_is_not_paged),
-        cmocka_unit_test(the_interval_between_laps_increases),
-        cmocka_unit_test(a_higher_severity_skips_the_interval_between_laps),
+        cmocka_unit_test(the_interval_between_runs_increases),
+        cmocka_unit_test(a_higher_severity_skips_the_interval_between_runs),
         cmocka_unit_test(a_new_ack_takes_effect_at_the_ack_limit),
         cmocka_unit_test(a_rule_can_make_acks_cover_the_whole_incident),
         cmocka_unit_test(escalating_pages_the_announced_recipients),
@@ -562,7 +562,7 @@ int main(void)
         cmocka_unit_test(the_policy_starts_sooner_if_the_acker_is_unreachable),
         cmocka_unit_test(the_next_node_knows_what_an_ack_covers),
         cmocka_unit_test(a_refired_alert_stays_covered_after_a_database_loss),
-        cmocka_unit_test(the_next_node_continues_a_lap),
+        cmocka_unit_test(the_next_node_continues_a_run),
         cmocka_unit_test(an_ack_without_positions_covers_everything),
     };
 

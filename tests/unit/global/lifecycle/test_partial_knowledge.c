@@ -137,7 +137,7 @@ static void a_node_without_paging_duty_replicates_that_it_reopened(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "quiet");
     advance(&w, 20 * MS_PER_S);
-    assert_int_equal(incident_of_alert(&w)->at.lap, 0); /* A short gap begins no run (M4). */
+    assert_int_equal(incident_of_alert(&w)->at.run, 0); /* A short gap begins no run (M4). */
     assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"triggered\"")));
     world_clear(&w);
 }

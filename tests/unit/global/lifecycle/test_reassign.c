@@ -376,7 +376,7 @@ static void round_numbers_continue_after_roots_rounds(void **state)
         world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
         grant(&w, fra_e1, UUID_A);
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-        for (int lap = 0; lap < 2; lap++) {
+        for (int pass = 0; pass < 2; pass++) {
             while (newest(&w)->at.phase == 0) {
                 deliver_all(&w);
                 advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
@@ -388,7 +388,7 @@ static void round_numbers_continue_after_roots_rounds(void **state)
                 (void)incident_request(&w, newest(&w), "ack", "");
                 SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
                 advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
-            } else if (lap == 0) {
+            } else if (pass == 0) {
                 (void)incident_request(&w, newest(&w), "ack", "");
                 SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
                 advance(&w, MS_PER_S);
@@ -397,7 +397,7 @@ static void round_numbers_continue_after_roots_rounds(void **state)
             }
         }
         assert_int_equal(count(&w), 1);
-        assert_true(w.sent.n > 10); /* The policy ran for two laps. */
+        assert_true(w.sent.n > 10); /* The policy ran twice. */
         assert_no_key_twice(&w);
         world_clear(&w);
     }

@@ -230,7 +230,7 @@ static void a_resolve_in_pagerduty_acks_a_firing_incident(void **state)
     run(&w, MS_PER_MIN);
     assert_answer(&w, HOOK(&w, .type = "reopened", .key = key, .id = "01C"), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(newest(&w)->at.lap, 1);
+    assert_int_equal(newest(&w)->at.run, 1);
     assert_contains(last_to(&w, "http://pd/"), "\"trigger\"");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, 6 * MS_PER_MIN);
