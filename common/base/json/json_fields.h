@@ -3,8 +3,8 @@
  * struct is also used to write it.
  *
  *     static const struct json_field fields[] = {
- *         JSON_FIELD(struct mark, "target", target),
- *         JSON_FIELD(struct mark, "done", done, .optional = true),
+ *         JSON_FIELD(struct step_page, "target", target),
+ *         JSON_FIELD(struct step_page, "done", done, .optional = true),
  *     };
  *     JSON_PUT_FIELDS(w, fields, mark);
  *     if (JSON_GET_FIELDS(o, fields, mark, err) < 0) …

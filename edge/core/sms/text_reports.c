@@ -95,19 +95,20 @@ int64_t standby_texts_review(const struct edge *e, const struct standby_texts *l
 
     if (l->n == 0)
         return TIME_NEVER;
-    VEC_EACH (&facts->marks, struct mark, m) {
+    VEC_EACH (&facts->step_pages, struct step_page, page) {
         struct standby_recipient r;
         int64_t wall_ms;
 
-        if (!m->done || !standby_recipient_find(e, str_from(m->target), &r))
+        if (!page->done || !standby_recipient_find(e, str_from(page->target), &r))
             continue;
         wall_ms = fails_wall_ms(l, &r, is_own_step && may_time_out(e, facts, now, out_arena(out)));
         if (wall_ms <= now.wall_ms) {
             OUT_LOG(out, LOG_WARN, "standby",
                     "a page has failed because the SMS gateway did not confirm its delivery",
                     KV("target", r.target));
-            facts_page_deferred(m); /* Withdraws the acceptance, which would outweigh a failure. */
-            facts_page_finished(m, FAILURE_REJECTED);
+            facts_page_deferred(
+                page); /* Withdraws the acceptance, which would outweigh a failure. */
+            facts_page_finished(page, FAILURE_REJECTED);
         } else if (wall_ms != TIME_NEVER) {
             wake_ms = min_i64(wake_ms, now.mono_ms + wall_ms - now.wall_ms);
         }

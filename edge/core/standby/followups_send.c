@@ -215,9 +215,9 @@ int64_t standby_followups_review(struct edge *e, struct standby_incident *i, str
 
     /* Outside standby, this edge does not send the pending pages, so no follow-up waits for them.
      */
-    VEC_EACH (&i->facts.marks, struct mark, m) {
+    VEC_EACH (&i->facts.step_pages, struct step_page, page) {
         if (!s->on)
-            facts_page_in_doubt(m);
+            facts_page_in_doubt(page);
     }
     for (size_t n = 0; n < i->facts.paged.n;) {
         struct followup_message *p = i->facts.paged.v[n]->message;

@@ -42,31 +42,31 @@ static struct standby_page *page_of(struct outbox_message *m)
 }
 
 /* Returns the fact that records the page's outcome, or NULL if its step is not the current step. */
-static struct mark *mark_of(const struct standby_incident *i, uint64_t step,
-                            const struct standby_recipient *r)
+static struct step_page *step_page_of(const struct standby_incident *i, uint64_t step,
+                                      const struct standby_recipient *r)
 {
-    VEC_EACH (&i->facts.marks, struct mark, m) {
-        if (step == i->r.steps && str_eq_c(r->target, m->target))
-            return m;
+    VEC_EACH (&i->facts.step_pages, struct step_page, step_page) {
+        if (step == i->r.steps && str_eq_c(r->target, step_page->target))
+            return step_page;
     }
     return NULL;
 }
 
 static void record_try(struct standby_page *p, struct now now)
 {
-    struct mark *m = mark_of(p->incident, p->step, &p->to);
+    struct step_page *step_page = step_page_of(p->incident, p->step, &p->to);
     int64_t after_ms = now.mono_ms - p->incident->began_mono_ms;
 
     p->sent_at = now;
     /* The record omits a short wait, and all edges must count the delay from the same time. */
-    if (m != NULL && p->extra == 0)
-        facts_page_tried(m, after_ms > STANDBY_PROPAGATION_MS ? after_ms : 0);
+    if (step_page != NULL && p->extra == 0)
+        facts_page_tried(step_page, after_ms > STANDBY_PROPAGATION_MS ? after_ms : 0);
 }
 
 /* A receiver's page has failed once all its integrations have rejected it. */
 static void record_outcome(const struct standby_page *p, enum page_failure failure)
 {
-    struct mark *m = mark_of(p->incident, p->step, &p->to);
+    struct step_page *step_page = step_page_of(p->incident, p->step, &p->to);
     const struct standby_page *other;
 
     TAILQ_FOREACH (other, &p->incident->pages, link) {
@@ -74,8 +74,8 @@ static void record_outcome(const struct standby_page *p, enum page_failure failu
             str_eq(other->to.target, p->to.target))
             return;
     }
-    if (m != NULL && p->extra == 0)
-        facts_page_finished(m, failure);
+    if (step_page != NULL && p->extra == 0)
+        facts_page_finished(step_page, failure);
 }
 
 static void free_page(struct standby *s, struct standby_page *p, struct out *out)
@@ -193,7 +193,7 @@ void standby_page_all(struct edge *e, struct standby_incident *i, const char *du
     struct standby_recipients all = standby_recipients_from(e, step, now.wall_ms, out_arena(out));
 
     VEC_EACH (&all, const struct standby_recipient, r) {
-        struct mark *m = mark_of(i, i->r.steps, r);
+        struct step_page *step_page = step_page_of(i, i->r.steps, r);
 
         drop_replaced(e, i, r, out);
         VEC_EACH (r->receiver, const struct receiver_integration, to) {
@@ -203,10 +203,10 @@ void standby_page_all(struct edge *e, struct standby_incident *i, const char *du
                 continue;
             p = make_page(e, edge_standby(e), i, r, to, now, out);
             p->outgoing.duplicate_cause = duplicate_cause;
-            p->has_fired_again = m != NULL && m->reason.kind == REASON_FIRED_AGAIN;
+            p->has_fired_again = step_page != NULL && step_page->reason.kind == REASON_FIRED_AGAIN;
         }
-        if (m != NULL && r->receiver->n == 0)
-            facts_page_finished(m, FAILURE_REJECTED);
+        if (step_page != NULL && r->receiver->n == 0)
+            facts_page_finished(step_page, FAILURE_REJECTED);
     }
 }
 
@@ -540,8 +540,8 @@ static void update_step(struct edge *e, struct standby_incident *i, struct now n
     int64_t sent_ms = i->began_mono_ms + decide_first_try_ms(standby_input(&of, e, i, now));
 
     standby_reconcile_soon(edge_standby(e), i, now);
-    VEC_EACH (&i->facts.marks, const struct mark, m)
-        is_accepted |= m->done;
+    VEC_EACH (&i->facts.step_pages, const struct step_page, step_page)
+        is_accepted |= step_page->done;
     if (i->r.paged || !is_accepted || step_has_queued_page(i)) {
         standby_store_incident(i, out);
         return;

@@ -48,8 +48,8 @@ static int64_t turn_mono(const struct edge *e, const struct standby_incident *i,
  * is not in this edge's outbox. */
 static bool lacks_pages(const struct standby_incident *i)
 {
-    VEC_EACH (&i->facts.marks, const struct mark, m) {
-        if (mark_is_pending(m) && decide_owes_page(&i->facts, &m->reason, false))
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
+        if (step_page_is_pending(page) && decide_owes_page(&i->facts, &page->reason, false))
             return !i->r.paged && !standby_step_has_pages(i);
     }
     return false;

@@ -275,7 +275,7 @@ static void add_acks(struct json_writer *w, const struct incident *i)
 static void add_pages(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     json_key_array(w, "pages");
-    VEC_EACH (&i->marks, const struct mark, k) {
+    VEC_EACH (&i->step_pages, const struct step_page, k) {
         json_open_object(w);
         JSON_PUT(w, KV("target", k->target), KV("reason", k->reason.text), KV("accepted", k->done),
                  KV("refused", k->failed));

@@ -52,8 +52,8 @@ static int64_t named_until_mono(const struct global *g, const struct incident *i
 /* The page to a new assignee can precede their run, and is then only among the marks. */
 static bool run_has_paged(const struct incident *i)
 {
-    VEC_EACH (&i->marks, const struct mark, m) {
-        if (m->done && i->at.to_assignee)
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
+        if (page->done && i->at.to_assignee)
             return true;
     }
     return deliveries_run_reached(&i->facts);

@@ -44,13 +44,13 @@ static bool is_page_under_way(const struct global *g, const struct incident *i, 
     bool any = due_mono_ms <= node_now(g).mono_ms;
     bool is_reloaded = node_now(g).mono_ms - node_context(g)->configured_mono_ms < TAKEOVER_MS;
 
-    VEC_EACH (&i->marks, const struct mark, m) {
-        if (mark_reached_nobody(&i->facts, m))
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
+        if (step_page_reached_nobody(&i->facts, page))
             return false;
         /* If a reload has just removed the recipient, the paging node is paging the successor. */
-        any |= m->done ? is_reloaded &&
-                             target_receiver(node_config(g), str_from(m->target), NULL) == NULL
-                       : is_person(g, m->target);
+        any |= page->done ? is_reloaded && target_receiver(node_config(g), str_from(page->target),
+                                                           NULL) == NULL
+                          : is_person(g, page->target);
     }
     return any;
 }

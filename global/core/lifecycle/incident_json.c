@@ -62,9 +62,9 @@ void incident_write_aliases(struct json_writer *w, const struct incident *i)
     json_close_array(w);
 }
 
-static bool is_sending(const struct incident_facts *f, const struct mark *m)
+static bool is_sending(const struct incident_facts *f, const struct step_page *page)
 {
-    return page_is_sent_from_here(CONTAINER_OF(unconst(f), struct incident, facts), m);
+    return page_is_sent_from_here(CONTAINER_OF(unconst(f), struct incident, facts), page);
 }
 
 void incident_write_row(struct json_writer *w, const struct incident *i)
@@ -178,8 +178,8 @@ bool incident_read_row(const struct json_view *o, struct incident *i, struct now
     }
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
     /* Rows from older versions have no `sending` field. */
-    VEC_EACH (&i->marks, struct mark, m)
-        m->interrupted |= claimed_here && !i->resolved && i->acks.n == 0;
+    VEC_EACH (&i->step_pages, struct step_page, page)
+        page->interrupted |= claimed_here && !i->resolved && i->acks.n == 0;
     return true;
 }
 

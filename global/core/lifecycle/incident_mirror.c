@@ -74,11 +74,11 @@ static bool only_repeats_claim(const struct incident *i)
     if (i->claim != CLAIM_OTHER || i->sites.n != 1 || i->system != NULL || i->resolved ||
         i->acks.n > 0 || i->owner.n > 0 || i->actions.n > 0 || i->known_as.n > 0)
         return false;
-    VEC_EACH (&i->marks, const struct mark, m) {
-        if (m->own || m->done || m->failed)
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
+        if (page->own || page->done || page->failed)
             return false;
     }
-    return i->marks.n > 0;
+    return i->step_pages.n > 0;
 }
 
 /* Returns whether a node that has the resolved incident open can be reached only through edges,

@@ -34,7 +34,7 @@ static const char *invariant_violated_by(const struct incident *i)
     REQUIRE(i->new_alerts.n <= i->members_n);
 
     REQUIRE(i->at.step >= -1);
-    REQUIRE(i->marks.n <= INCIDENT_MARKS_MAX);
+    REQUIRE(i->step_pages.n <= INCIDENT_STEP_PAGES_MAX);
     REQUIRE(IMPLIES(i->resolved, heap_has(&i->due) == incident_holds_bystanders(i)));
     REQUIRE(IMPLIES(incident_holds_bystanders(i), i->standings.firing[STANDING_UNSUPPRESSED] == 0));
     return NULL;

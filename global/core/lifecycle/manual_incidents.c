@@ -138,7 +138,7 @@ struct incident *manual_incident_adopt(struct global *g, struct dedup *d,
     if (i->opened_wall_ms > node_now(g).wall_ms - uptime_ms)
         i->begun_mono_ms = node_now(g).mono_ms;
     open_incident(g, i, str_from(remote->title), remote->system, out);
-    if (remote->marks.n == 0)
+    if (remote->step_pages.n == 0)
         claim_assignment(g, i);
     return i;
 }

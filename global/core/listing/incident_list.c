@@ -53,13 +53,13 @@ static void put_responder_names(struct json_writer *w, const struct incident *i)
 
     if (i->owner.user[0] != '\0')
         names[n++] = str_from(i->owner.user);
-    VEC_EACH (&i->marks, const struct mark, m) {
-        bool skip = m->failed || n == RESPONDER_NAMES_MAX;
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
+        bool skip = page->failed || n == RESPONDER_NAMES_MAX;
 
         for (size_t k = 0; k < n; k++)
-            skip |= str_eq(names[k], name_in(m->target));
+            skip |= str_eq(names[k], name_in(page->target));
         if (!skip)
-            names[n++] = name_in(m->target);
+            names[n++] = name_in(page->target);
     }
     json_key_array(w, "responder_names");
     for (size_t k = 0; k < n; k++)
@@ -88,8 +88,8 @@ static bool involves_user(const struct incident *i, struct str user)
 
     for (size_t n = 0; n < i->paged.n; n++)
         found |= is_user_target(i->paged.v[n]->target, user);
-    VEC_EACH (&i->marks, const struct mark, m)
-        found |= is_user_target(m->target, user);
+    VEC_EACH (&i->step_pages, const struct step_page, page)
+        found |= is_user_target(page->target, user);
     VEC_EACH (&i->notified, const struct notified_receiver, r)
         found |= is_user_target(r->name, user);
     VEC_EACH (&i->acks, const struct ack, a)

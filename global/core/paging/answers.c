@@ -85,11 +85,12 @@ static int64_t unrecorded_page_wall_ms(const struct global *g, const struct inci
         if (is_recipient(g, (*p)->target, ref) && !has_fact(i, *p))
             ret = max_i64(ret, (*p)->sent_wall_ms != 0 ? (*p)->sent_wall_ms : node_now(g).wall_ms);
     }
-    VEC_EACH (&i->marks, struct mark, m) {
-        if (!m->done && !m->failed && !m->own && is_recipient(g, m->target, ref) &&
-            (m->tried_after_ms > 0 || !target_gets_digests(node_config(g), str_from(m->target))) &&
-            m->due_mono_ms <= node_now(g).mono_ms)
-            ret = max_i64(ret, max_i64(i->step_wall_ms, m->due_wall_ms));
+    VEC_EACH (&i->step_pages, struct step_page, page) {
+        if (!page->done && !page->failed && !page->own && is_recipient(g, page->target, ref) &&
+            (page->tried_after_ms > 0 ||
+             !target_gets_digests(node_config(g), str_from(page->target))) &&
+            page->due_mono_ms <= node_now(g).mono_ms)
+            ret = max_i64(ret, max_i64(i->step_wall_ms, page->due_wall_ms));
     }
     return ret;
 }

@@ -131,44 +131,46 @@ static struct awaited_report awaited_report_of(const struct global *g, const str
     return ret;
 }
 
-static bool is_other_method(const struct mark *m, const struct delivery *d)
+static bool is_other_method(const struct step_page *page, const struct delivery *d)
 {
     struct str user = target_user(d->target);
 
-    if (user.n == 0 || !str_eq(target_user(m->target), user))
+    if (user.n == 0 || !str_eq(target_user(page->target), user))
         return false;
-    return strcmp(m->target, d->target) != 0 && reasons_share_rules(&m->reason, &d->reason);
+    return strcmp(page->target, d->target) != 0 && reasons_share_rules(&page->reason, &d->reason);
 }
 
 /* Prefers a method that can wake the user. Returns NULL if a method has already followed. */
-static const struct mark *next_method(const struct global *g, const struct incident *i,
-                                      const struct delivery *d, struct awaited_report report)
+static const struct step_page *next_method(const struct global *g, const struct incident *i,
+                                           const struct delivery *d, struct awaited_report report)
 {
-    const struct mark *next = NULL;
+    const struct step_page *next = NULL;
     bool next_wakes = false;
 
-    VEC_EACH (&i->marks, const struct mark, m) {
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
         bool wakes;
 
-        if (!is_other_method(m, d))
+        if (!is_other_method(page, d))
             continue;
-        wakes = target_has_trait(node_config(g), str_from(m->target), TARGET_WAKES);
-        if (m->due_mono_ms <= node_now(g).mono_ms || !mark_is_pending(m)) {
-            if (m->due_wall_ms >= (wakes ? report.sent_wall_ms + 1 : report.due_wall_ms))
+        wakes = target_has_trait(node_config(g), str_from(page->target), TARGET_WAKES);
+        if (page->due_mono_ms <= node_now(g).mono_ms || !step_page_is_pending(page)) {
+            if (page->due_wall_ms >= (wakes ? report.sent_wall_ms + 1 : report.due_wall_ms))
                 return NULL;
         } else if (next == NULL ||
-                   (wakes != next_wakes ? wakes : m->due_mono_ms < next->due_mono_ms)) {
-            next = m;
+                   (wakes != next_wakes ? wakes : page->due_mono_ms < next->due_mono_ms)) {
+            next = page;
             next_wakes = wakes;
         }
     }
     return next;
 }
 
-static void advance(struct global *g, struct incident *i, const struct mark *m, struct out *out)
+static void advance(struct global *g, struct incident *i, const struct step_page *page,
+                    struct out *out)
 {
-    const struct new_fact fact = {.kind = FACT_PAGE_ADVANCED,
-                                  .page = {.target = str_from(m->target), .reason = m->reason}};
+    const struct new_fact fact = {
+        .kind = FACT_PAGE_ADVANCED,
+        .page = {.target = str_from(page->target), .reason = page->reason}};
 
     OUT_LOG(out, LOG_WARN, "sms",
             "the SMS gateway sent no delivery report; using the next contact method",
@@ -185,12 +187,12 @@ int64_t missing_reports_review(struct global *g, struct incident *i, struct out 
 
     VEC_EACH (&i->deliveries, const struct delivery, d) {
         const struct awaited_report report = awaited_report_of(g, i, d);
-        const struct mark *m, *next;
+        const struct step_page *page, *next;
 
         if (report.due_wall_ms == 0 || !decision_owes_page(g, i, &d->reason))
             continue;
-        m = mark_find(&i->marks, str_from(d->target), &d->reason);
-        if (m == NULL || !delivery_is_for_mark(&i->facts, d, m))
+        page = step_page_find(&i->step_pages, str_from(d->target), &d->reason);
+        if (page == NULL || !delivery_is_for_step_page(&i->facts, d, page))
             continue;
         next = next_method(g, i, d, report);
         if (next == NULL)

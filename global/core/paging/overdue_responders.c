@@ -94,9 +94,9 @@ static int64_t last_rule_wall_ms(const struct incident *i, const struct incident
 {
     int64_t ret = d->at_wall_ms;
 
-    VEC_EACH (&i->marks, const struct mark, m) {
-        if (request_has_page(d, &m->reason) && reason_is(&m->reason, REASON_REQUEST))
-            ret = max_i64(ret, m->due_wall_ms);
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
+        if (request_has_page(d, &page->reason) && reason_is(&page->reason, REASON_REQUEST))
+            ret = max_i64(ret, page->due_wall_ms);
     }
     return ret;
 }

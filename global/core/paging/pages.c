@@ -37,9 +37,9 @@ static struct page *page_of(struct outbox_message *m)
     return CONTAINER_OF(m, struct page, outgoing);
 }
 
-static struct mark *mark_of(const struct page *p)
+static struct step_page *step_page_of(const struct page *p)
 {
-    return mark_find(&p->incident->marks, str_from(p->target), &p->reason);
+    return step_page_find(&p->incident->step_pages, str_from(p->target), &p->reason);
 }
 
 /* Frees the page. Unless `out` is NULL, its request is canceled if it is in flight. */
@@ -69,15 +69,15 @@ static void add_ledger_row(struct out *out, enum ledger_verdict verdict, const s
 
 static void drop_page(struct global *g, struct page *p, const char *cause, struct out *out)
 {
-    struct mark *m = mark_of(p);
+    struct step_page *step_page = step_page_of(p);
 
-    if (m != NULL &&
+    if (step_page != NULL &&
         (outbox_is_in_flight(&p->outgoing) || attempt_may_have_arrived(&p->outgoing.attempt)))
-        facts_page_in_doubt(m);
-    if (m != NULL && p->outgoing.duplicate_cause[0] != '\0')
-        m->duplicate_cause = p->outgoing.duplicate_cause;
-    if (m != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        m->interrupted = false;
+        facts_page_in_doubt(step_page);
+    if (step_page != NULL && p->outgoing.duplicate_cause[0] != '\0')
+        step_page->duplicate_cause = p->outgoing.duplicate_cause;
+    if (step_page != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
+        step_page->interrupted = false;
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
         sent_pages_add_own(g, p, out);
     if (out != NULL)
@@ -97,17 +97,18 @@ static uint64_t integration_bit(size_t integration)
     return integration < 64 ? (uint64_t)1 << integration : 0;
 }
 
-static void reset_marks(const struct global *g, struct incident *i, struct str entry,
-                        struct arena *a)
+static void reset_step_pages(const struct global *g, struct incident *i, struct str entry,
+                             struct arena *a)
 {
-    VEC_EACH (&i->marks, struct mark, m) {
-        const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
+    VEC_EACH (&i->step_pages, struct step_page, step_page) {
+        const struct receiver *r =
+            target_receiver(node_config(g), str_from(step_page->target), NULL);
 
         for (size_t n = 0; r != NULL && n < r->n; n++) {
-            if (!str_eq(entry_name(m->target, &r->v[n], a), entry))
+            if (!str_eq(entry_name(step_page->target, &r->v[n], a), entry))
                 continue;
-            m->accepted_by &= ~integration_bit(n);
-            facts_page_deferred(m);
+            step_page->accepted_by &= ~integration_bit(n);
+            facts_page_deferred(step_page);
         }
     }
 }
@@ -121,12 +122,13 @@ static void cancel_mail_retries(struct global *g, struct incident *i, struct out
 
     while ((entry = attempts_cancel_any_mail_retry(&outbox(g)->attempts, incident_id(i), out)).n >
            0)
-        reset_marks(g, i, entry, out_arena(out));
+        reset_step_pages(g, i, entry, out_arena(out));
 }
 
-bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m)
+bool page_is_owed(const struct global *g, const struct incident *i,
+                  const struct step_page *step_page)
 {
-    return mark_is_pending(m) && decision_owes_page(g, i, &m->reason);
+    return step_page_is_pending(step_page) && decision_owes_page(g, i, &step_page->reason);
 }
 
 /* Drops the incident's pages and cancels their requests as far as possible. A canceled request may
@@ -158,27 +160,28 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
 
 /* Returns the reason why the page may be a duplicate, or "" if it cannot have been sent before. */
 static const char *duplicate_cause_of(const struct global *g, const struct incident *i,
-                                      struct mark *m)
+                                      struct step_page *step_page)
 {
-    if (m->due_mono_ms > node_now(g).mono_ms)
+    if (step_page->due_mono_ms > node_now(g).mono_ms)
         return "";
-    if (m->maybe_sent)
+    if (step_page->maybe_sent)
         return "ambiguous_send";
-    if (m->duplicate_cause != NULL)
-        return m->duplicate_cause;
-    if (!m->own)
+    if (step_page->duplicate_cause != NULL)
+        return step_page->duplicate_cause;
+    if (!step_page->own)
         return doubt_name(i->claim == CLAIM_RESTORED ? DOUBT_RESTART : DOUBT_TAKEOVER);
     return doubt_name(i->claim == CLAIM_HERE ? i->step_doubt : DOUBT_NONE);
 }
 
 /* Computes the deduplication key of a page, which is the same on every node. */
-static void page_key(const struct global *g, const struct incident *i, const struct mark *m,
-                     size_t integration, struct arena *a, char ret[DEDUP_KEY_N + 1])
+static void page_key(const struct global *g, const struct incident *i,
+                     const struct step_page *step_page, size_t integration, struct arena *a,
+                     char ret[DEDUP_KEY_N + 1])
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str name =
         arena_fmt(a, "%s|%lu|%u|%u|%d|%.200s|%s|%zu", i->id, i->generation, i->at.phase,
-                  i->at.round, i->at.step, m->target, m->reason.text, integration);
+                  i->at.round, i->at.step, step_page->target, step_page->reason.text, integration);
 
     /* Partitioned nodes can use the same round number in different runs. */
     if (i->at.run > 0 && node_config(g)->nodes_n > 1 && node_lacking(g, CAN_OUTRANK).n == 0)
@@ -203,11 +206,11 @@ static bool key_was_sent(const struct incident *i, const char *key)
     return false;
 }
 
-static void make_page(struct global *g, struct incident *i, struct mark *m, size_t integration,
-                      struct arena *a)
+static void make_page(struct global *g, struct incident *i, struct step_page *step_page,
+                      size_t integration, struct arena *a)
 {
     struct page *p = xcalloc(1, sizeof(*p));
-    const struct incident_action *request = request_of_page(&i->facts, &m->reason);
+    const struct incident_action *request = request_of_page(&i->facts, &step_page->reason);
     int64_t known_ms =
         max_i64(i->step_received_mono_ms,
                 request != NULL && i->system != NULL ? request->received_mono_ms : 0);
@@ -215,46 +218,48 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
 
     /* Another node created the mark and is probably sending this page, so wait to avoid a
      * duplicate. */
-    if (!m->own && i->claim == CLAIM_OTHER)
-        at = max_i64(at, max_i64(known_ms, m->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS);
-    else if (!m->own && !m->interrupted && pager_role(g, i) == PAGER_OTHER)
-        at = max_i64(at, m->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS;
+    if (!step_page->own && i->claim == CLAIM_OTHER)
+        at = max_i64(at, max_i64(known_ms, step_page->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS);
+    else if (!step_page->own && !step_page->interrupted && pager_role(g, i) == PAGER_OTHER)
+        at = max_i64(at, step_page->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
     p->at = i->at;
-    p->target = xstrdup(m->target);
-    p->reason = m->reason;
+    p->target = xstrdup(step_page->target);
+    p->reason = step_page->reason;
     p->integration = integration;
-    p->due_mono_ms = m->due_mono_ms;
+    p->due_mono_ms = step_page->due_mono_ms;
     outbox_add(outbox(g), &p->outgoing, incident_id(i));
     outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
-    p->outgoing.duplicate_cause = duplicate_cause_of(g, i, m);
-    page_key(g, i, m, integration, a, p->dedup_key);
+    p->outgoing.duplicate_cause = duplicate_cause_of(g, i, step_page);
+    page_key(g, i, step_page, integration, a, p->dedup_key);
     /* M8: the same page was canceled in flight, together with its mark. */
-    if (p->outgoing.duplicate_cause[0] == '\0' && mark_is_untried(m) &&
+    if (p->outgoing.duplicate_cause[0] == '\0' && step_page_is_untried(step_page) &&
         key_was_sent(i, p->dedup_key))
         p->outgoing.duplicate_cause = "ambiguous_send";
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
 }
 
-struct page *mark_next_page(const struct incident *i, const struct mark *m,
-                            const struct page *after)
+struct page *step_page_next_in_flight(const struct incident *i, const struct step_page *step_page,
+                                      const struct page *after)
 {
     struct page *p = after != NULL ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&i->pages);
 
-    while (p != NULL && (strcmp(p->target, m->target) != 0 || !reason_eq(&p->reason, &m->reason)))
+    while (p != NULL && (strcmp(p->target, step_page->target) != 0 ||
+                         !reason_eq(&p->reason, &step_page->reason)))
         p = TAILQ_NEXT(p, link);
     return p;
 }
 
-static bool has_pages(const struct incident *i, const struct mark *m)
+static bool has_pages(const struct incident *i, const struct step_page *step_page)
 {
-    return mark_next_page(i, m, NULL) != NULL;
+    return step_page_next_in_flight(i, step_page, NULL) != NULL;
 }
 
-bool page_is_sent_from_here(const struct incident *i, const struct mark *m)
+bool page_is_sent_from_here(const struct incident *i, const struct step_page *step_page)
 {
-    return m->interrupted || ((m->own || i->claim != CLAIM_OTHER) && has_pages(i, m));
+    return step_page->interrupted ||
+           ((step_page->own || i->claim != CLAIM_OTHER) && has_pages(i, step_page));
 }
 
 static void pages_drop_done(struct global *g, struct incident *i, struct out *out)
@@ -262,9 +267,9 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        struct mark *m = mark_of(p);
+        struct step_page *step_page = step_page_of(p);
 
-        if (m == NULL || !mark_is_pending(m) ||
+        if (step_page == NULL || !step_page_is_pending(step_page) ||
             (!incident_acked(i) && !i->resolved && request_is_done(&i->facts, &p->reason)))
             drop_page(g, p, "superseded", out);
         else if (p->outgoing.queue != NULL && !outbox_is_in_flight(&p->outgoing) &&
@@ -274,33 +279,36 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
     }
 }
 
-static void page_record_interrupted(struct global *g, struct incident *i, struct mark *m,
-                                    struct out *out)
+static void page_record_interrupted(struct global *g, struct incident *i,
+                                    struct step_page *step_page, struct out *out)
 {
-    const struct sent_page_fact sent = {.target = m->target, .sent_wall_ms = node_now(g).wall_ms};
+    const struct sent_page_fact sent = {.target = step_page->target,
+                                        .sent_wall_ms = node_now(g).wall_ms};
     const struct receiver *r;
-    bool interrupted = m->interrupted && node_context(g)->crashed;
+    bool interrupted = step_page->interrupted && node_context(g)->crashed;
 
-    m->interrupted = false;
-    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
+    step_page->interrupted = false;
+    for (struct page *p = NULL; (p = step_page_next_in_flight(i, step_page, p)) != NULL;)
         interrupted &= p->outgoing.attempt.tries == 0;
-    if (!interrupted || !mark_is_pending(m) || m->due_mono_ms > node_context(g)->started_mono_ms)
+    if (!interrupted || !step_page_is_pending(step_page) ||
+        step_page->due_mono_ms > node_context(g)->started_mono_ms)
         return;
-    r = target_receiver(node_config(g), str_from(m->target), NULL);
+    r = target_receiver(node_config(g), str_from(step_page->target), NULL);
     for (size_t n = 0; r != NULL && n < r->n; n++) {
         char key[DEDUP_KEY_N + 1];
 
-        page_key(g, i, m, n, out_arena(out), key);
-        if ((m->accepted_by & integration_bit(n)) == 0)
+        page_key(g, i, step_page, n, out_arena(out), key);
+        if ((step_page->accepted_by & integration_bit(n)) == 0)
             sent_pages_add(g, i, sent, &r->v[n], str_from(key), out);
     }
-    m->duplicate_cause = "restart"; /* If the page becomes due again, it is a possible duplicate. */
+    step_page->duplicate_cause =
+        "restart"; /* If the page becomes due again, it is a possible duplicate. */
 }
 
 void pages_record_interrupted(struct global *g, struct incident *i, struct out *out)
 {
-    VEC_EACH (&i->marks, struct mark, m)
-        page_record_interrupted(g, i, m, out);
+    VEC_EACH (&i->step_pages, struct step_page, step_page)
+        page_record_interrupted(g, i, step_page, out);
 }
 
 void pages_leave_step(struct global *g, struct incident *i, const bool *carried, struct out *out)
@@ -310,10 +318,10 @@ void pages_leave_step(struct global *g, struct incident *i, const bool *carried,
     if (carried == NULL)
         pages_record_interrupted(g, i, out);
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        const struct mark *m = mark_of(p);
+        const struct step_page *step_page = step_page_of(p);
 
-        if (m == NULL ||
-            !(mark_outlasts_steps(&i->facts, m) || (carried != NULL && carried[m - i->marks.v])))
+        if (step_page == NULL || !(step_page_outlasts_steps(&i->facts, step_page) ||
+                                   (carried != NULL && carried[step_page - i->step_pages.v])))
             drop_page(g, p, "superseded", out);
     }
 }
@@ -321,20 +329,20 @@ void pages_leave_step(struct global *g, struct incident *i, const bool *carried,
 void pages_before_fact(struct global *g, struct incident *i, const struct new_fact *fact,
                        struct out *out)
 {
-    struct mark *m = NULL;
+    struct step_page *step_page = NULL;
 
     if (fact->kind == FACT_STEP || fact->kind == FACT_RESET)
         pages_leave_step(g, i, fact->kind == FACT_STEP ? fact->step.carried : NULL, out);
     else if (fact->kind == FACT_PAGE_ADVANCED || fact->kind == FACT_PAGE_CANCELED ||
              fact->kind == FACT_PAGE_FAILED)
-        m = mark_find(&i->marks, fact->page.target, &fact->page.reason);
-    if (m == NULL)
+        step_page = step_page_find(&i->step_pages, fact->page.target, &fact->page.reason);
+    if (step_page == NULL)
         return;
     if (fact->kind != FACT_PAGE_ADVANCED) {
-        page_record_interrupted(g, i, m, out);
+        page_record_interrupted(g, i, step_page, out);
         return;
     }
-    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;) {
+    for (struct page *p = NULL; (p = step_page_next_in_flight(i, step_page, p)) != NULL;) {
         p->due_mono_ms = node_now(g).mono_ms;
         outbox_schedule(outbox(g), &p->outgoing, p->due_mono_ms);
     }
@@ -367,36 +375,37 @@ static bool is_too_urgent(const struct global *g, const struct incident *i, cons
 
 /* Finishes a mark whose remaining integrations are reserved for high urgency.
  */
-static void skip_calls(struct global *g, struct incident *i, struct mark *m, struct out *out)
+static void skip_calls(struct global *g, struct incident *i, struct step_page *step_page,
+                       struct out *out)
 {
-    facts_page_finished(m, FAILURE_TOO_URGENT);
-    if (m->failed &&
-        receiver_only_calls(target_receiver(node_config(g), str_from(m->target), NULL))) {
-        incident_add_entry(g, i, out, "page refused", str_from(m->target),
+    facts_page_finished(step_page, FAILURE_TOO_URGENT);
+    if (step_page->failed &&
+        receiver_only_calls(target_receiver(node_config(g), str_from(step_page->target), NULL))) {
+        incident_add_entry(g, i, out, "page refused", str_from(step_page->target),
                            STR("a low-urgency incident never makes a phone call"));
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "skipped a phone call because the incident has low urgency",
-                KV("incident", incident_id(i)), KV("target", str_from(m->target)));
+                KV("incident", incident_id(i)), KV("target", str_from(step_page->target)));
     }
     incident_changed(g, i);
 }
 
-static void make_pages(struct global *g, struct incident *i, struct mark *m, enum pager who,
-                       struct out *out)
+static void make_pages(struct global *g, struct incident *i, struct step_page *step_page,
+                       enum pager who, struct out *out)
 {
-    const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
+    const struct receiver *r = target_receiver(node_config(g), str_from(step_page->target), NULL);
     bool skipped = false;
 
     for (size_t n = 0; r != NULL && n < r->n; n++) {
-        if ((m->accepted_by & integration_bit(n)) != 0)
+        if ((step_page->accepted_by & integration_bit(n)) != 0)
             continue;
-        if (is_too_urgent(g, i, m->target, &r->v[n]))
+        if (is_too_urgent(g, i, step_page->target, &r->v[n]))
             skipped = true;
         else
-            make_page(g, i, m, n, out_arena(out));
+            make_page(g, i, step_page, n, out_arena(out));
     }
-    if (skipped && who == PAGER_SELF && !has_pages(i, m))
-        skip_calls(g, i, m, out);
+    if (skipped && who == PAGER_SELF && !has_pages(i, step_page))
+        skip_calls(g, i, step_page, out);
 }
 
 /* This function is idempotent and may be called at any time, because the required pages are derived
@@ -412,9 +421,9 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
     who = i->claim == CLAIM_HERE ? PAGER_SELF : pager_role(g, i);
     if (who == PAGER_NONE)
         return;
-    VEC_EACH (&i->marks, struct mark, m) {
-        if (!has_pages(i, m) && page_is_owed(g, i, m))
-            make_pages(g, i, m, who, out);
+    VEC_EACH (&i->step_pages, struct step_page, step_page) {
+        if (!has_pages(i, step_page) && page_is_owed(g, i, step_page))
+            make_pages(g, i, step_page, who, out);
     }
 }
 
@@ -441,7 +450,7 @@ enum digest_group digest_group_of(const struct global *g, const struct incident 
 static void give_up(struct global *g, struct page *p, const char *cause, struct out *out)
 {
     struct incident *i = p->incident;
-    struct mark *m = mark_of(p);
+    struct step_page *step_page = step_page_of(p);
 
     add_ledger_row(out, LEDGER_PAGE_DROPPED, p, cause);
     attempt_log_lost(&outbox(g)->attempts, &p->outgoing.attempt, "failed to send page; giving up",
@@ -454,8 +463,8 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     else
         named_record_failure(g, i, p->target, p->sent_wall_ms);
     free_page(g, p, out);
-    if (m != NULL && !has_pages(i, m))
-        facts_page_finished(m, FAILURE_REJECTED);
+    if (step_page != NULL && !has_pages(i, step_page))
+        facts_page_finished(step_page, FAILURE_REJECTED);
     incident_changed(g, i);
 }
 
@@ -475,12 +484,13 @@ void pages_on_config(const struct global *g, const struct global_config *old)
     struct changed_names changed = changed_names_between(old, node_config(g));
 
     for (struct incident *i = incident_first(g); i != NULL && changed.n > 0; i = incident_next(i)) {
-        VEC_EACH (&i->marks, struct mark, m) {
-            if (m->accepted_by == 0 || !changed_names_affect(&changed, str_from(m->target)) ||
-                same_receiver(old, node_config(g), str_from(m->target)))
+        VEC_EACH (&i->step_pages, struct step_page, step_page) {
+            if (step_page->accepted_by == 0 ||
+                !changed_names_affect(&changed, str_from(step_page->target)) ||
+                same_receiver(old, node_config(g), str_from(step_page->target)))
                 continue;
-            m->accepted_by = 0;
-            facts_page_in_doubt(m);
+            step_page->accepted_by = 0;
+            facts_page_in_doubt(step_page);
         }
     }
     VEC_CLEAR(&changed);
@@ -524,24 +534,24 @@ static void finish_replaced(struct global *g, const struct page *p, struct out *
     struct incident *i = p->incident;
 
     for (struct page *old = TAILQ_FIRST(&i->pages), *next; old != p; old = next) {
-        struct mark *m = mark_of(old);
+        struct step_page *step_page = step_page_of(old);
 
         next = TAILQ_NEXT(old, link);
-        if (m == NULL || old->outgoing.is_sending ||
+        if (step_page == NULL || old->outgoing.is_sending ||
             !replaces(p, old, p->outgoing.attempt.began_mono_ms))
             continue;
         drop_page(g, old, "superseded", out);
-        facts_page_tried(m, p->outgoing.attempt.began_mono_ms - i->step_mono_ms);
-        m->partly_accepted = true;
-        if (!has_pages(i, m))
-            facts_page_finished(m, FAILURE_NONE);
+        facts_page_tried(step_page, p->outgoing.attempt.began_mono_ms - i->step_mono_ms);
+        step_page->partly_accepted = true;
+        if (!has_pages(i, step_page))
+            facts_page_finished(step_page, FAILURE_NONE);
     }
 }
 
 static void accepted(struct global *g, struct page *p, struct out *out)
 {
     struct incident *i = p->incident;
-    struct mark *m = mark_of(p);
+    struct step_page *step_page = step_page_of(p);
     struct str text =
         arena_fmt(out_arena(out), "%s%s%s%s%s%s", p->reason.text, digest_remark(p, out_arena(out)),
                   incident_is_low_urgency(g, i) ? PAGE_REMARK_LOW_URGENCY : "",
@@ -562,15 +572,15 @@ static void accepted(struct global *g, struct page *p, struct out *out)
         target_has_trait(node_config(g), str_from(p->target), TARGET_REPORTS_DELIVERY));
     sent_pages_add_own(g, p, out);
     finish_replaced(g, p, out);
-    if (m != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
-        m->accepted_by |= integration_bit(p->integration);
-    else if (m != NULL)
-        facts_page_in_doubt(m);
+    if (step_page != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
+        step_page->accepted_by |= integration_bit(p->integration);
+    else if (step_page != NULL)
+        facts_page_in_doubt(step_page);
     free_page(g, p, out);
-    if (m != NULL) {
-        m->partly_accepted = true;
-        if (!has_pages(i, m))
-            facts_page_finished(m, FAILURE_NONE);
+    if (step_page != NULL) {
+        step_page->partly_accepted = true;
+        if (!has_pages(i, step_page))
+            facts_page_finished(step_page, FAILURE_NONE);
     }
     incident_changed(g, i);
 }
@@ -762,16 +772,17 @@ static struct message_buttons buttons(void *g, struct outbox_message *m,
 static void on_sent(void *g, struct outbox_message *m, struct out *out)
 {
     const struct page *p = page_of(m);
-    struct mark *mark = mark_of(p);
+    struct step_page *step_page = step_page_of(p);
     int64_t after_ms = node_now(g).mono_ms - p->incident->step_mono_ms;
 
     /* The usual wait for the commit does not count, so that steps keep their configured times. */
     if (after_ms >= MS_PER_S && p->reason.kind == REASON_REQUEST)
         after_ms += incident_request_offset_ms(g, p->incident);
-    else if (after_ms < MS_PER_S || (mark != NULL && !mark->own && m->digest == DIGEST_GROUP_NONE))
+    else if (after_ms < MS_PER_S ||
+             (step_page != NULL && !step_page->own && m->digest == DIGEST_GROUP_NONE))
         after_ms = 1;
-    if (mark != NULL)
-        facts_page_tried(mark, after_ms);
+    if (step_page != NULL)
+        facts_page_tried(step_page, after_ms);
     add_ledger_row(out, LEDGER_PAGE_SENT, p, m->duplicate_cause);
 }
 
@@ -785,13 +796,13 @@ static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out)
         return TIME_NEVER;
     TAILQ_FOREACH (sent, &outbox(g)->messages, link) {
         struct page *p = page_of(sent);
-        struct mark *m = mark_of(p);
+        struct step_page *step_page = step_page_of(p);
 
-        if (m == NULL || p->is_abandoned || !attempt_may_have_arrived(&sent->attempt) ||
+        if (step_page == NULL || p->is_abandoned || !attempt_may_have_arrived(&sent->attempt) ||
             (outbox_is_in_flight(sent) && !node_context(g)->drain_expired))
             continue;
         p->is_abandoned = true;
-        facts_page_in_doubt(m);
+        facts_page_in_doubt(step_page);
         sent_pages_add_own(g, p, out);
     }
     return TIME_NEVER;
@@ -802,10 +813,11 @@ bool pages_are_catching_up(const struct global *g, const struct incident *i)
     const struct page *p;
 
     TAILQ_FOREACH (p, &i->pages, link) {
-        const struct mark *m = mark_of(p);
+        const struct step_page *step_page = step_page_of(p);
 
-        if (m != NULL && m->own && m->due_wall_ms == 0 && p->held_mono_ms != 0 &&
-            mark_is_untried(m) && node_now(g).mono_ms - p->held_mono_ms < FIRST_TRY_MAX_MS)
+        if (step_page != NULL && step_page->own && step_page->due_wall_ms == 0 &&
+            p->held_mono_ms != 0 && step_page_is_untried(step_page) &&
+            node_now(g).mono_ms - p->held_mono_ms < FIRST_TRY_MAX_MS)
             return true;
     }
     return false;

@@ -71,12 +71,13 @@ void pages_leave_step(struct global *g, struct incident *i, const bool *carried,
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
 /* Iterates over the mark's pages. Pass NULL as `after` to start. */
-struct page *mark_next_page(const struct incident *i, const struct mark *m,
-                            const struct page *after);
+struct page *step_page_next_in_flight(const struct incident *i, const struct step_page *step_page,
+                                      const struct page *after);
 /* Returns whether the mark's page is still to be sent, and the incident's state allows it. */
-bool page_is_owed(const struct global *g, const struct incident *i, const struct mark *m);
+bool page_is_owed(const struct global *g, const struct incident *i,
+                  const struct step_page *step_page);
 /* Returns whether this node may be sending the mark's page, so that a crash would interrupt it. */
-bool page_is_sent_from_here(const struct incident *i, const struct mark *m);
+bool page_is_sent_from_here(const struct incident *i, const struct step_page *step_page);
 /* Call this when the pages are no longer needed. If a crash interrupted a page, it may have been
  * delivered, so it is recorded as sent and its recipient gets the follow-ups. */
 void pages_record_interrupted(struct global *g, struct incident *i, struct out *out);

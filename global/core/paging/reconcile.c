@@ -95,8 +95,9 @@ void incident_adopt_step(struct global *g, struct incident *i)
     /* The shorter delay of a step that reached no one ends if a later page does reach someone. */
     if (step < p->steps_n)
         delay = max_i64(delay, p->steps[step].delay_ms);
-    VEC_EACH (&i->marks, const struct mark, m)
-        wait = max_i64(wait, m->tried_after_ms > 1 ? min_i64(m->tried_after_ms, MS_PER_DAY) : 0);
+    VEC_EACH (&i->step_pages, const struct step_page, page)
+        wait =
+            max_i64(wait, page->tried_after_ms > 1 ? min_i64(page->tried_after_ms, MS_PER_DAY) : 0);
     i->step_mono_ms -= clamp_i64(node_now(g).wall_ms - i->step_wall_ms, 0, delay + wait);
 }
 
@@ -412,10 +413,10 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
 /* A page without a receiver is not in the outbox, so nothing else notices when it is due. */
 static void watch_removed_receivers(struct global *g, struct incident *i)
 {
-    VEC_EACH (&i->marks, const struct mark, m) {
-        if (mark_is_pending(m) && m->due_mono_ms > node_now(g).mono_ms &&
-            !target_has_trait(node_config(g), str_from(m->target), TARGET_EXISTS))
-            review_at(g, i, m->due_mono_ms);
+    VEC_EACH (&i->step_pages, const struct step_page, page) {
+        if (step_page_is_pending(page) && page->due_mono_ms > node_now(g).mono_ms &&
+            !target_has_trait(node_config(g), str_from(page->target), TARGET_EXISTS))
+            review_at(g, i, page->due_mono_ms);
     }
 }
 

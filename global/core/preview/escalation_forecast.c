@@ -21,11 +21,13 @@ struct forecast {
     const char *paused;
 };
 
-static void assume_delivered(struct forecast *f, struct mark *m)
+static void assume_delivered(struct forecast *f, struct step_page *step_page)
 {
-    facts_page_finished(m, FAILURE_NONE);
-    facts_page_accepted(&f->copy.facts,
-                        &(struct page_outcome){str_from(m->target), m->target, m->reason}, true);
+    facts_page_finished(step_page, FAILURE_NONE);
+    facts_page_accepted(
+        &f->copy.facts,
+        &(struct page_outcome){str_from(step_page->target), step_page->target, step_page->reason},
+        true);
 }
 
 static void record(struct forecast *f, struct new_facts facts)
@@ -37,11 +39,11 @@ static void record(struct forecast *f, struct new_facts facts)
 
 /* Only the node that sends a page knows how long it waits for a digest or a rate limit. */
 static int64_t first_try_mono(const struct global *g, const struct incident *i,
-                              const struct mark *m)
+                              const struct step_page *step_page)
 {
     int64_t at = TIME_NEVER;
 
-    for (struct page *p = NULL; (p = mark_next_page(i, m, p)) != NULL;)
+    for (struct page *p = NULL; (p = step_page_next_in_flight(i, step_page, p)) != NULL;)
         at = min_i64(at, outbox_held_until(&p->outgoing));
     return max_i64(at != TIME_NEVER ? at : 0, node_now(g).mono_ms);
 }
@@ -53,11 +55,12 @@ static struct forecast *forecast_new(const struct global *g, const struct incide
 
     memcpy(f, &(struct forecast){.g = g, .copy = *i, .arena = a}, sizeof(*f));
     facts_copy(&f->copy.facts, &i->facts);
-    VEC_EACH (&f->copy.marks, struct mark, m) {
-        if (!mark_is_delayed(m) && mark_is_untried(m) && page_is_owed(g, i, m) &&
-            (m->own || target_gets_digests(node_config(g), str_from(m->target)))) {
-            facts_page_tried(m, first_try_mono(g, i, m) - i->step_mono_ms);
-            assume_delivered(f, m);
+    VEC_EACH (&f->copy.step_pages, struct step_page, step_page) {
+        if (!step_page_is_delayed(step_page) && step_page_is_untried(step_page) &&
+            page_is_owed(g, i, step_page) &&
+            (step_page->own || target_gets_digests(node_config(g), str_from(step_page->target)))) {
+            facts_page_tried(step_page, first_try_mono(g, i, step_page) - i->step_mono_ms);
+            assume_delivered(f, step_page);
         }
     }
     if (i->suppressed_mono_ms != 0 &&
@@ -121,17 +124,19 @@ static void add_step(struct json_writer *w, const struct forecast *f)
     json_put_flag(w, "fallback", at->phase > 0);
     json_put_flag(w, "last_responder", at->to_acker);
     json_key_array(w, "pages");
-    VEC_EACH (&f->copy.marks, const struct mark, m) {
+    VEC_EACH (&f->copy.step_pages, const struct step_page, step_page) {
         const struct person *p;
-        const struct receiver *to = target_receiver(node_config(f->g), str_from(m->target), &p);
+        const struct receiver *to =
+            target_receiver(node_config(f->g), str_from(step_page->target), &p);
 
-        if (m->done || to == NULL || (mark_is_requested(m) && !at->to_assignee))
+        if (step_page->done || to == NULL ||
+            (step_page_is_requested(step_page) && !at->to_assignee))
             continue;
         json_open_object(w);
         if (p != NULL)
             json_put_str(w, "user", p->user.name);
         JSON_PUT(w, KV("receiver", to->name),
-                 KV("after_ms", max_i64(0, m->due_wall_ms - f->copy.step_wall_ms)));
+                 KV("after_ms", max_i64(0, step_page->due_wall_ms - f->copy.step_wall_ms)));
         json_close_object(w);
     }
     json_close_array(w);
@@ -149,8 +154,8 @@ static void take_step(struct json_writer *w, struct forecast *f)
     i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
     i->relapse.is_set = false;
     add_step(w, f);
-    VEC_EACH (&i->marks, struct mark, m)
-        assume_delivered(f, m);
+    VEC_EACH (&i->step_pages, struct step_page, step_page)
+        assume_delivered(f, step_page);
     i->terminal = unconst(run_end_text(decision_successor(f->g, i).end));
 }
 

@@ -129,12 +129,12 @@ static bool step_awaits_digest(const struct global *g, const struct incident *i)
 {
     bool awaits = false;
 
-    VEC_EACH (&i->marks, struct mark, m) {
-        if (m->done && (!mark_is_requested(m) || i->at.to_assignee))
+    VEC_EACH (&i->step_pages, struct step_page, page) {
+        if (page->done && (!step_page_is_requested(page) || i->at.to_assignee))
             return false;
-        awaits |= mark_is_pending(m) && m->due_mono_ms <= node_now(g).mono_ms &&
-                  m->reason.kind != REASON_REQUEST &&
-                  target_gets_digests(node_config(g), str_from(m->target));
+        awaits |= step_page_is_pending(page) && page->due_mono_ms <= node_now(g).mono_ms &&
+                  page->reason.kind != REASON_REQUEST &&
+                  target_gets_digests(node_config(g), str_from(page->target));
     }
     return awaits;
 }

@@ -162,9 +162,9 @@ static const char *reason_of_page(const struct incident *i, const struct message
         if (strcmp(p->dedup_key, fact->key) == 0)
             return p->reason.text;
     }
-    VEC_EACH (&i->marks, const struct mark, mark) {
-        if (strcmp(mark->target, fact->recipient) == 0)
-            return mark->reason.text;
+    VEC_EACH (&i->step_pages, const struct step_page, step_page) {
+        if (strcmp(step_page->target, fact->recipient) == 0)
+            return step_page->reason.text;
     }
     return "";
 }

@@ -129,9 +129,9 @@ static void end_answer(const struct decide_input *in, const struct ack *a, struc
 /* The pages that an answer has stopped do not resume. */
 static void cancel_stopped_pages(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (mark_is_pending(m) && !mark_is_requested(m) && is_answered(in))
-            (void)change_page(ret, FACT_PAGE_CANCELED, m);
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (step_page_is_pending(page) && !step_page_is_requested(page) && is_answered(in))
+            (void)change_page(ret, FACT_PAGE_CANCELED, page);
     }
 }
 

@@ -25,8 +25,8 @@ static bool was_paged_first(const struct decide_input *in, struct str user)
         add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &assignees);
         return contacts_have_user(&assignees, user);
     }
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (!mark_is_requested(m) && str_eq(target_user(m->target), user))
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (!step_page_is_requested(page) && str_eq(target_user(page->target), user))
             return true;
     }
     return false;

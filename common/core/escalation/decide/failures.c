@@ -7,17 +7,17 @@
  * only the last is sent. */
 void rule_reminders(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, later) {
+    VEC_EACH (&in->facts->step_pages, const struct step_page, later) {
         if (later->reason.reminder == 0 || later->failed)
             continue;
-        VEC_EACH (&in->facts->marks, const struct mark, m) {
-            if (strcmp(m->target, later->target) != 0 ||
-                !reason_is_later_reminder(&later->reason, &m->reason))
+        VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+            if (strcmp(page->target, later->target) != 0 ||
+                !reason_is_later_reminder(&later->reason, &page->reason))
                 continue;
-            if (m->failed && !later->done && target_is(in, m->target, TARGET_EXISTS))
+            if (page->failed && !later->done && target_is(in, page->target, TARGET_EXISTS))
                 (void)change_page(ret, FACT_PAGE_FAILED, later);
-            else if (mark_is_pending(m) && is_due(in, m) && is_due(in, later))
-                (void)change_page(ret, FACT_PAGE_CANCELED, m);
+            else if (step_page_is_pending(page) && is_due(in, page) && is_due(in, later))
+                (void)change_page(ret, FACT_PAGE_CANCELED, page);
         }
     }
 }
@@ -25,14 +25,15 @@ void rule_reminders(const struct decide_input *in, struct new_facts *ret)
 /* ---- the next contact method ---- */
 
 /* A page about new sites or a higher severity falls back to the step's notification rules. */
-static bool is_alternative(const struct decide_input *in, const struct mark *m, const char *target,
-                           const struct reason *reason)
+static bool is_alternative(const struct decide_input *in, const struct step_page *page,
+                           const char *target, const struct reason *reason)
 {
-    return strcmp(m->target, target) != 0 && str_eq(target_user(m->target), target_user(target)) &&
-           (reasons_share_rules(&m->reason, reason) ||
-            (reason_is_growth(reason) && mark_is_pending(m))) &&
-           target_is(in, m->target, TARGET_IS_PERSONAL) && !mark_reached_nobody(in->facts, m) &&
-           !mark_is_outdated(in, m);
+    return strcmp(page->target, target) != 0 &&
+           str_eq(target_user(page->target), target_user(target)) &&
+           (reasons_share_rules(&page->reason, reason) ||
+            (reason_is_growth(reason) && step_page_is_pending(page))) &&
+           target_is(in, page->target, TARGET_IS_PERSONAL) &&
+           !step_page_reached_nobody(in->facts, page) && !step_page_is_outdated(in, page);
 }
 
 /* Makes the user's next contact method due, and prefers one that can wake them. None is needed if
@@ -40,20 +41,21 @@ static bool is_alternative(const struct decide_input *in, const struct mark *m, 
 static void use_next_method(const struct decide_input *in, const char *target,
                             const struct reason *reason, bool must_wake, struct new_facts *ret)
 {
-    const struct mark *next = NULL;
+    const struct step_page *next = NULL;
     bool next_wakes = false;
 
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
         bool wakes;
 
-        if (!is_alternative(in, m, target, reason))
+        if (!is_alternative(in, page, target, reason))
             continue;
-        wakes = target_is(in, m->target, TARGET_WAKES);
-        if (wakes && is_due(in, m))
+        wakes = target_is(in, page->target, TARGET_WAKES);
+        if (wakes && is_due(in, page))
             return;
-        if (!is_due(in, m) &&
-            (next == NULL || (wakes != next_wakes ? wakes : m->due_mono_ms < next->due_mono_ms))) {
-            next = m;
+        if (!is_due(in, page) &&
+            (next == NULL ||
+             (wakes != next_wakes ? wakes : page->due_mono_ms < next->due_mono_ms))) {
+            next = page;
             next_wakes = wakes;
         }
     }
@@ -63,34 +65,35 @@ static void use_next_method(const struct decide_input *in, const char *target,
 
 /* The urgency has dropped, so the user is notified in another way. A delayed rule needs no
  * replacement if an earlier one has reached the user. */
-static void avoid_call(const struct decide_input *in, const struct mark *m, struct new_facts *ret)
+static void avoid_call(const struct decide_input *in, const struct step_page *page,
+                       struct new_facts *ret)
 {
     struct contacts rules CLEARED_CONTACTS = no_contacts(in);
-    struct str user = target_user(m->target);
+    struct str user = target_user(page->target);
 
     VEC_EACH (&in->facts->notified, const struct notified_receiver, r) {
-        if (mark_is_delayed(m) && str_eq(target_user(r->name), user) &&
+        if (step_page_is_delayed(page) && str_eq(target_user(r->name), user) &&
             deliveries_target_reached(in->facts, str_from(r->name)))
             return;
     }
     if (user_is(in, user, USER_HAS_LOW_URGENCY_RULE))
         add_recipients(in, (struct addressee){.kind = TO_USER, .user = user}, &rules);
     else
-        use_next_method(in, m->target, &m->reason, false, ret);
+        use_next_method(in, page->target, &page->reason, false, ret);
     VEC_EACH (&rules, const struct contact, c)
-        (void)add_contact(ret, c, &m->reason);
+        (void)add_contact(ret, c, &page->reason);
 }
 
 void rule_rejected_page(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (m->failure == FAILURE_NONE)
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (page->failure == FAILURE_NONE)
             continue;
-        (void)change_page(ret, FACT_FAILURE_HANDLED, m);
-        if (m->failure == FAILURE_TOO_URGENT)
-            avoid_call(in, m, ret);
+        (void)change_page(ret, FACT_FAILURE_HANDLED, page);
+        if (page->failure == FAILURE_TOO_URGENT)
+            avoid_call(in, page, ret);
         else
-            use_next_method(in, m->target, &m->reason, false, ret);
+            use_next_method(in, page->target, &page->reason, false, ret);
         return;
     }
 }
@@ -101,10 +104,11 @@ void rule_rejected_page(const struct decide_input *in, struct new_facts *ret)
 static void redial(const struct decide_input *in, const struct delivery *d, struct new_facts *ret)
 {
     struct reason reason = reason_of_redial(&d->reason, d->integration, false);
-    const struct mark *m = mark_find(&in->facts->marks, str_from(d->target), &reason);
+    const struct step_page *step_page =
+        step_page_find(&in->facts->step_pages, str_from(d->target), &reason);
     struct page_fact *page;
 
-    if (m != NULL && m->done) /* That was the redial of the previous step. */
+    if (step_page != NULL && step_page->done) /* That was the redial of the previous step. */
         reason = reason_of_redial(&d->reason, d->integration, true);
     page = add_page(ret, str_from(d->target), reason);
     page->is_delayed = true;
@@ -122,12 +126,14 @@ static bool still_matters(const struct decide_input *in, const struct delivery *
 
 static void react(const struct decide_input *in, const struct delivery *d, struct new_facts *ret)
 {
-    const struct mark *m = mark_find(&in->facts->marks, str_from(d->target), &d->reason);
+    const struct step_page *page =
+        step_page_find(&in->facts->step_pages, str_from(d->target), &d->reason);
 
     /* M8: the first reaction may have relied on a method whose failure was not known yet. */
-    if (d->handled && m != NULL && mark_reached_nobody(in->facts, m) && still_matters(in, d))
+    if (d->handled && page != NULL && step_page_reached_nobody(in->facts, page) &&
+        still_matters(in, d))
         use_next_method(in, d->target, &d->reason, true, ret);
-    if (d->handled || (!d->accepted && m == NULL)) /* The report can precede its page. */
+    if (d->handled || (!d->accepted && page == NULL)) /* The report can precede its page. */
         return;
     add_indexed(ret, FACT_DELIVERY_HANDLED, (size_t)(d - in->facts->deliveries.v));
     if (!still_matters(in, d))

@@ -35,9 +35,9 @@ bool step_is_misinformed(const struct decide_input *in)
     VEC_EACH (&in->facts->paged, struct sent_page *, p) {
         if (step_has_followed(*p) || !believes_resolved(in, *p))
             continue;
-        VEC_EACH (&in->facts->marks, const struct mark, m) {
-            if ((m->done || m->maybe_sent) && strcmp(m->target, (*p)->target) == 0 &&
-                (in->facts->at.to_assignee || !mark_is_requested(m)))
+        VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+            if ((page->done || page->maybe_sent) && strcmp(page->target, (*p)->target) == 0 &&
+                (in->facts->at.to_assignee || !step_page_is_requested(page)))
                 return true;
         }
     }
@@ -54,8 +54,8 @@ bool decide_owes_reopening(const struct decide_input *in)
  */
 static bool has_pending_page(const struct incident_facts *f, const char *target)
 {
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (mark_is_pending(m) && !m->maybe_sent && strcmp(m->target, target) == 0)
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (step_page_is_pending(page) && !page->maybe_sent && strcmp(page->target, target) == 0)
             return true;
     }
     return false;

@@ -61,7 +61,8 @@ struct page_fact *add_contact(struct new_facts *l, const struct contact *c,
     return ret;
 }
 
-struct page_fact *change_page(struct new_facts *l, enum fact_kind kind, const struct mark *m)
+struct page_fact *change_page(struct new_facts *l, enum fact_kind kind,
+                              const struct step_page *page)
 {
-    return add_page_fact(l, kind, str_from(m->target), m->reason);
+    return add_page_fact(l, kind, str_from(page->target), page->reason);
 }

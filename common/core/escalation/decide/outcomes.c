@@ -6,39 +6,40 @@
 /* ---- the first attempt (R9) ---- */
 
 /* Returns whether the page was due when its step or request began, and was not skipped. */
-static bool begins_step(const struct mark *m)
+static bool begins_step(const struct step_page *page)
 {
-    return !reason_is_growth(&m->reason) && !mark_is_delayed(m) &&
-           (!m->failed || m->tried_after_ms > 0);
+    return !reason_is_growth(&page->reason) && !step_page_is_delayed(page) &&
+           (!page->failed || page->tried_after_ms > 0);
 }
 
 bool run_step_is_untried(const struct incident_facts *f)
 {
     bool any = false;
 
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (mark_is_requested(m) || !begins_step(m))
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (step_page_is_requested(page) || !begins_step(page))
             continue;
-        if (!mark_is_untried(m) || !m->own)
+        if (!step_page_is_untried(page) || !page->own)
             return false;
         any = true;
     }
     return any;
 }
 
-static bool is_for_assignee(const struct incident_facts *f, const struct mark *m)
+static bool is_for_assignee(const struct incident_facts *f, const struct step_page *page)
 {
-    const struct incident_action *request = request_of_page(f, &m->reason);
+    const struct incident_action *request = request_of_page(f, &page->reason);
 
     return request != NULL && action_is(request, ACTION_REASSIGNED);
 }
 
 /* A page whose attempts are not known counts as tried, unless it may be waiting for a digest. */
-static int64_t tried_after_ms(const struct decide_input *in, const struct mark *m)
+static int64_t tried_after_ms(const struct decide_input *in, const struct step_page *page)
 {
-    if (m->tried_after_ms > 1)
-        return m->tried_after_ms - (mark_is_requested(m) ? in->request_offset_ms : 0);
-    return mark_is_untried(m) && (m->own || target_is(in, m->target, TARGET_GETS_DIGESTS))
+    if (page->tried_after_ms > 1)
+        return page->tried_after_ms - (step_page_is_requested(page) ? in->request_offset_ms : 0);
+    return step_page_is_untried(page) &&
+                   (page->own || target_is(in, page->target, TARGET_GETS_DIGESTS))
                ? in->now_ms - in->step_began_ms
                : 0;
 }
@@ -47,14 +48,14 @@ int64_t first_try_ms(const struct decide_input *in, bool of_assignee, int64_t fr
 {
     int64_t last_ms = INT64_MIN, successor_ms = INT64_MAX;
 
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (!begins_step(m) ||
-            (mark_is_requested(m) && !(of_assignee && is_for_assignee(in->facts, m))))
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (!begins_step(page) ||
+            (step_page_is_requested(page) && !(of_assignee && is_for_assignee(in->facts, page))))
             continue;
-        if (m->reason.kind == REASON_SHIFT_CHANGE)
-            successor_ms = min_i64(successor_ms, tried_after_ms(in, m));
+        if (page->reason.kind == REASON_SHIFT_CHANGE)
+            successor_ms = min_i64(successor_ms, tried_after_ms(in, page));
         else
-            last_ms = max_i64(last_ms, tried_after_ms(in, m));
+            last_ms = max_i64(last_ms, tried_after_ms(in, page));
     }
     /* A successor's page counts only if it has replaced all pages of the step. */
     if (last_ms == INT64_MIN && successor_ms != INT64_MAX)
@@ -74,8 +75,8 @@ int64_t decide_first_try_ms(const struct decide_input *in)
 
 static bool target_awaits_page(const struct incident_facts *f, struct str target)
 {
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (mark_is_pending(m) && str_eq_c(target, m->target))
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (step_page_is_pending(page) && str_eq_c(target, page->target))
             return true;
     }
     return false;
@@ -86,39 +87,39 @@ static bool has_left(const struct decide_input *in, const char *target)
     return target_is(in, target, TARGET_IS_PERSONAL) && !decide_policy_includes(in, target);
 }
 
-bool mark_is_outdated(const struct decide_input *in, const struct mark *m)
+bool step_page_is_outdated(const struct decide_input *in, const struct step_page *page)
 {
     const struct incident_facts *f = in->facts;
 
-    if (!m->done || mark_is_requested(m))
+    if (!page->done || step_page_is_requested(page))
         return false;
-    if (has_left(in, m->target))
+    if (has_left(in, page->target))
         return true;
     VEC_EACH (&f->deliveries, const struct delivery, d) {
-        if (!d->outdated && delivery_is_for_mark(f, d, m))
+        if (!d->outdated && delivery_is_for_step_page(f, d, page))
             return false;
     }
     return round_has_flag(f, f->deliveries.reopened);
 }
 
 /* Of the pages that are not due yet, only a redial and a user's first rule delay the next step. */
-static bool may_reach_someone(const struct decide_input *in, const struct mark *m)
+static bool may_reach_someone(const struct decide_input *in, const struct step_page *page)
 {
-    if (mark_is_requested(m) || mark_reached_nobody(in->facts, m) || mark_is_outdated(in, m) ||
-        mark_precedes_step(in->facts, m))
+    if (step_page_is_requested(page) || step_page_reached_nobody(in->facts, page) ||
+        step_page_is_outdated(in, page) || step_page_precedes_step(in->facts, page))
         return false;
-    return m->done || is_due(in, m) || m->reason.is_redial ||
-           (m->reason.reminder == 0 && target_is(in, m->target, TARGET_IS_FIRST_RULE));
+    return page->done || is_due(in, page) || page->reason.is_redial ||
+           (page->reason.reminder == 0 && target_is(in, page->target, TARGET_IS_FIRST_RULE));
 }
 
 static bool step_has_failed(const struct decide_input *in)
 {
     bool any = false;
 
-    VEC_EACH (&in->facts->marks, const struct mark, m)
-        any |= !mark_is_requested(m) && mark_reached_nobody(in->facts, m);
-    VEC_EACH (&in->facts->marks, const struct mark, m)
-        any = any && !may_reach_someone(in, m);
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page)
+        any |= !step_page_is_requested(page) && step_page_reached_nobody(in->facts, page);
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page)
+        any = any && !may_reach_someone(in, page);
     return any;
 }
 
@@ -151,12 +152,12 @@ static bool woke_no_one(const struct decide_input *in)
     struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
     bool any = false;
 
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (mark_is_requested(m))
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (step_page_is_requested(page))
             continue;
-        if (target_is(in, m->target, TARGET_WAKES) ||
-            target_is(in, m->target, TARGET_IS_PERSONAL) ||
-            !target_is(in, m->target, TARGET_EXISTS))
+        if (target_is(in, page->target, TARGET_WAKES) ||
+            target_is(in, page->target, TARGET_IS_PERSONAL) ||
+            !target_is(in, page->target, TARGET_EXISTS))
             return false;
         any = true;
     }
@@ -176,8 +177,8 @@ static bool is_abandoned(const struct decide_input *in)
     /* The answer ended just as this run began. */
     if (f->at.run > 0 && f->acks.n > 0 && !answers_exist(&f->shared))
         return true;
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (!mark_is_requested(m) && user_may_go_first(in, target_user(m->target)))
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (!step_page_is_requested(page) && user_may_go_first(in, target_user(page->target)))
             return false;
     }
     return f->acks.n > 0 ? !is_answered(in) : !in->has_assignee;
@@ -222,8 +223,8 @@ struct decide_outcome outcome_of(const struct decide_input *in)
     ret.woke_no_one = woke_no_one(in);
     ret.is_abandoned = is_abandoned(in);
     ret.is_untried = run_step_is_untried(f);
-    VEC_EACH (&f->marks, const struct mark, m)
-        ret.has_pages_left |= mark_is_pending(m) && !mark_is_requested(m);
+    VEC_EACH (&f->step_pages, const struct step_page, page)
+        ret.has_pages_left |= step_page_is_pending(page) && !step_page_is_requested(page);
     /* An outdated delivery counts until the step fails, so that its replacement can arrive. */
     if (in->policies[f->at.phase].stops)
         ret.round_reached = f->empty_steps > 0 || ret.failed ? round_is_still_reached(in)

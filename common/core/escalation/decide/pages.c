@@ -48,13 +48,13 @@ static struct reason reason_for(const struct decide_input *in, const struct next
 }
 
 /* Returns whether the step's own page would repeat this unsent page to a successor. */
-static bool is_repeated(const struct decide_input *in, const struct mark *m,
+static bool is_repeated(const struct decide_input *in, const struct step_page *page,
                         const struct contacts *next)
 {
     VEC_EACH (next, const struct contact, c) {
-        if (m->reason.kind == REASON_SHIFT_CHANGE && mark_is_untried(m) && m->own &&
-            str_eq_c(c->target, m->target) &&
-            m->due_mono_ms == (c->after_ms > 0 ? in->now_ms + c->after_ms : 0))
+        if (page->reason.kind == REASON_SHIFT_CHANGE && step_page_is_untried(page) && page->own &&
+            str_eq_c(c->target, page->target) &&
+            page->due_mono_ms == (c->after_ms > 0 ? in->now_ms + c->after_ms : 0))
             return true;
     }
     return false;
@@ -65,14 +65,15 @@ static bool is_repeated(const struct decide_input *in, const struct mark *m,
 static const bool *carried_pages(const struct decide_input *in, const struct contacts *next,
                                  struct new_facts *ret)
 {
-    const struct marks *marks = &in->facts->marks;
-    bool *carried = ARENA_ARRAY(new_facts_arena(ret), bool, marks->n + 1);
+    const struct step_pages *step_pages = &in->facts->step_pages;
+    bool *carried = ARENA_ARRAY(new_facts_arena(ret), bool, step_pages->n + 1);
 
-    VEC_EACH (marks, const struct mark, m)
-        carried[m - marks->v] = mark_is_pending(m) && !mark_is_requested(m) &&
-                                !is_repeated(in, m, next) &&
-                                (!m->own || target_is(in, m->target, TARGET_IS_PERSONAL) ||
-                                 target_is(in, m->target, TARGET_GETS_DIGESTS));
+    VEC_EACH (step_pages, const struct step_page, page)
+        carried[page - step_pages->v] =
+            step_page_is_pending(page) && !step_page_is_requested(page) &&
+            !is_repeated(in, page, next) &&
+            (!page->own || target_is(in, page->target, TARGET_IS_PERSONAL) ||
+             target_is(in, page->target, TARGET_GETS_DIGESTS));
     return carried;
 }
 
@@ -118,9 +119,9 @@ static bool request_pages_assignee(const struct incident_facts *f, enum step_cau
 {
     const struct incident_action *d = run_assignment(f);
 
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (d != NULL && request_has_page(d, &m->reason) && mark_is_untried(m) &&
-            !mark_is_delayed(m))
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (d != NULL && request_has_page(d, &page->reason) && step_page_is_untried(page) &&
+            !step_page_is_delayed(page))
             return true;
     }
     return d != NULL && !cause_interrupts(cause);
@@ -135,9 +136,9 @@ static void finish_step(const struct decide_input *in, enum step_cause cause, st
             add_indexed(ret, FACT_SENT_PAGE_REOPENED, n);
     }
     /* An interruption cancels all pending pages, so their recipients do not count as paged. */
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (cause_interrupts(cause) && mark_is_pending(m) && !mark_is_requested(m))
-            change_page(ret, FACT_PAGE_CANCELED, m)->leaves_run = true;
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (cause_interrupts(cause) && step_page_is_pending(page) && !step_page_is_requested(page))
+            change_page(ret, FACT_PAGE_CANCELED, page)->leaves_run = true;
     }
 }
 
@@ -178,9 +179,9 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
 /* Returns whether a pending page uses the same contact method at least as soon. */
 static bool is_under_way(const struct decide_input *in, const struct contact *c)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (mark_is_pending(m) && str_eq_c(c->target, m->target) &&
-            m->due_mono_ms <= in->now_ms + c->after_ms)
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (step_page_is_pending(page) && str_eq_c(c->target, page->target) &&
+            page->due_mono_ms <= in->now_ms + c->after_ms)
             return true;
     }
     return false;
@@ -224,7 +225,7 @@ static void page_again(const struct decide_input *in, struct reason again, struc
             !requests_await_user(in->facts, c->user))
             (void)add_contact(ret, c, &reason);
         else if (c->after_ms == 0 && c->reminder == 0)
-            (void)add_contact(ret, c, contact_has_mark(in, c, &reason) ? &again : &reason);
+            (void)add_contact(ret, c, contact_has_step_page(in, c, &reason) ? &again : &reason);
     }
 }
 

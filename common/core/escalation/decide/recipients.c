@@ -36,12 +36,12 @@ bool contacts_have_user(const struct contacts *l, struct str user)
     return false;
 }
 
-bool contact_has_mark(const struct decide_input *in, const struct contact *c,
-                      const struct reason *reason)
+bool contact_has_step_page(const struct decide_input *in, const struct contact *c,
+                           const struct reason *reason)
 {
     const struct reason of_rule = reason_of_reminder(reason, c->reminder);
 
-    return mark_find(&in->facts->marks, c->target, &of_rule) != NULL;
+    return step_page_find(&in->facts->step_pages, c->target, &of_rule) != NULL;
 }
 
 /* ---- steps and requests ---- */

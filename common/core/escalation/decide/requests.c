@@ -95,17 +95,18 @@ static int64_t assignee_paged_after_ms(const struct decide_input *in,
     int64_t from_ms =
         d->at.run == f->at.run ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
 
-    VEC_EACH (&f->marks, const struct mark, m) { /* The request may be much older than it seems. */
-        if (m->tried_after_ms > 1 && request_of_page(f, &m->reason) == d)
-            from_ms = clamp_i64(m->tried_after_ms - in->request_offset_ms, 0, from_ms);
+    VEC_EACH (&f->step_pages, const struct step_page,
+              page) { /* The request may be much older than it seems. */
+        if (page->tried_after_ms > 1 && request_of_page(f, &page->reason) == d)
+            from_ms = clamp_i64(page->tried_after_ms - in->request_offset_ms, 0, from_ms);
     }
     return first_try_ms(in, true, from_ms);
 }
 
 static bool has_failed(const struct incident_facts *f, const struct incident_action *d)
 {
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (request_has_page(d, &m->reason) && !mark_reached_nobody(f, m))
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (request_has_page(d, &page->reason) && !step_page_reached_nobody(f, page))
             return false;
     }
     return d->paged;
@@ -216,25 +217,26 @@ struct new_facts decide_announcement(const struct decide_input *in,
     return ret;
 }
 
-static bool is_being_sent(const struct decide_input *in, const struct mark *m)
+static bool is_being_sent(const struct decide_input *in, const struct step_page *page)
 {
-    return is_due(in, m) &&
-           (m->tried_after_ms > 0 ||
-            (!mark_is_delayed(m) && !target_is(in, m->target, TARGET_GETS_DIGESTS)));
+    return is_due(in, page) &&
+           (page->tried_after_ms > 0 ||
+            (!step_page_is_delayed(page) && !target_is(in, page->target, TARGET_GETS_DIGESTS)));
 }
 
 /* An escalation cancels the pages of its author. An assignment cancels the step's pages that are
  * not being sent yet. Later steps can page the same people again. */
 static bool cancels(const struct decide_input *in, const struct incident_action *d,
-                    const struct mark *m)
+                    const struct step_page *page)
 {
     if (action_is(d, ACTION_ESCALATED))
-        return str_eq_c(target_user(m->target), d->by);
+        return str_eq_c(target_user(page->target), d->by);
     /* M2: this page for unnamed firings belongs to the assignee's own run. */
-    if (m->reason.kind == REASON_STEP && m->reason.number > 0 && d->at.run < in->facts->at.run)
+    if (page->reason.kind == REASON_STEP && page->reason.number > 0 &&
+        d->at.run < in->facts->at.run)
         return false;
-    return !is_being_sent(in, m) &&
-           (reason_is(&m->reason, REASON_STEP) || !str_eq_c(target_user(m->target), d->name));
+    return !is_being_sent(in, page) &&
+           (reason_is(&page->reason, REASON_STEP) || !str_eq_c(target_user(page->target), d->name));
 }
 
 void rule_request_cancels(const struct decide_input *in, struct new_facts *ret)
@@ -243,8 +245,9 @@ void rule_request_cancels(const struct decide_input *in, struct new_facts *ret)
 
     if (d == NULL)
         d = actions_step_override(in->facts);
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (d != NULL && mark_is_pending(m) && !mark_is_requested(m) && cancels(in, d, m))
-            (void)change_page(ret, FACT_PAGE_CANCELED, m);
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (d != NULL && step_page_is_pending(page) && !step_page_is_requested(page) &&
+            cancels(in, d, page))
+            (void)change_page(ret, FACT_PAGE_CANCELED, page);
     }
 }

@@ -15,7 +15,8 @@ struct page_fact *add_page(struct new_facts *l, struct str target, struct reason
 /* Adds the contact's page in the series of notification rules that `reason` belongs to. */
 struct page_fact *add_contact(struct new_facts *l, const struct contact *c,
                               const struct reason *reason);
-struct page_fact *change_page(struct new_facts *l, enum fact_kind kind, const struct mark *m);
+struct page_fact *change_page(struct new_facts *l, enum fact_kind kind,
+                              const struct step_page *page);
 
 /* recipients.c */
 /* Returns an empty list for the pages of the current urgency. */
@@ -34,8 +35,8 @@ void add_steps_up_to(const struct decide_input *in, const struct position *at,
 void add_policies(const struct decide_input *in, struct contacts *ret);
 bool contacts_have(const struct contacts *l, const char *target);
 bool contacts_have_user(const struct contacts *l, struct str user);
-bool contact_has_mark(const struct decide_input *in, const struct contact *c,
-                      const struct reason *reason);
+bool contact_has_step_page(const struct decide_input *in, const struct contact *c,
+                           const struct reason *reason);
 /* Returns the position's index in the current policy, which may have fewer steps. */
 int step_index(const struct decide_input *in, const struct position *at);
 /* Returns the last acknowledger if that is a configured user, and otherwise "". */
@@ -56,7 +57,7 @@ struct decide_outcome outcome_of(const struct decide_input *in);
 int64_t first_try_ms(const struct decide_input *in, bool of_assignee, int64_t from_ms);
 /* Returns whether an accepted page no longer counts, because the resolved notification has followed
  * it or its recipient has gone off call. */
-bool mark_is_outdated(const struct decide_input *in, const struct mark *m);
+bool step_page_is_outdated(const struct decide_input *in, const struct step_page *page);
 
 /* answers.c */
 fact_rule rule_missed_answer;
@@ -122,7 +123,7 @@ static inline bool is_interrupted(const struct decide_input *in)
     return in->firings.resumed_ms != 0 || run_has_lost_firings(&in->facts->shared);
 }
 
-static inline bool is_due(const struct decide_input *in, const struct mark *m)
+static inline bool is_due(const struct decide_input *in, const struct step_page *page)
 {
-    return m->due_mono_ms <= in->now_ms;
+    return page->due_mono_ms <= in->now_ms;
 }

@@ -27,14 +27,15 @@ static bool has_come_on_call(const struct incident_facts *f, const struct contac
 }
 
 /* Returns the user's first page in this step or for this request that still counts, or NULL. */
-static const struct mark *current_page(const struct decide_input *in, struct str user,
-                                       const struct incident_action *request)
+static const struct step_page *current_page(const struct decide_input *in, struct str user,
+                                            const struct incident_action *request)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (!m->failed && str_eq(target_user(m->target), user) &&
-            (request != NULL ? request_has_page(request, &m->reason) : !mark_is_requested(m)) &&
-            !mark_is_outdated(in, m))
-            return m;
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (!page->failed && str_eq(target_user(page->target), user) &&
+            (request != NULL ? request_has_page(request, &page->reason)
+                             : !step_page_is_requested(page)) &&
+            !step_page_is_outdated(in, page))
+            return page;
     }
     return NULL;
 }
@@ -43,21 +44,21 @@ static void page_successor(const struct decide_input *in, const struct contact *
                            const struct incident_action *request, struct new_facts *ret)
 {
     bool is_new = has_come_on_call(in->facts, c);
-    const struct mark *m;
+    const struct step_page *page;
 
     if (c->user.n == 0 || (!is_new && run_knows_user(in, c->user)))
         return;
-    m = current_page(in, c->user, request);
-    if (m == NULL) {
+    page = current_page(in, c->user, request);
+    if (page == NULL) {
         const struct reason reason = request != NULL
                                          ? reason_with_number(REASON_REQUEST, request->n)
                                          : reason_of(REASON_SHIFT_CHANGE);
 
         (void)add_contact(ret, c, &reason);
-    } else if (is_new && m->done && reason_is(&m->reason, m->reason.kind) &&
-               !contact_has_mark(in, c, &m->reason)) {
+    } else if (is_new && page->done && reason_is(&page->reason, page->reason.kind) &&
+               !contact_has_step_page(in, c, &page->reason)) {
         /* The user has returned, so only their canceled notification rules start again. */
-        add_contact(ret, c, &m->reason)->is_delayed = true;
+        add_contact(ret, c, &page->reason)->is_delayed = true;
     }
 }
 
@@ -106,14 +107,14 @@ void rule_successors(const struct decide_input *in, struct new_facts *ret)
 
 /* Returns whether the page's user is no longer among `ret`, which receives the possible recipients.
  */
-static bool is_no_longer_named(const struct decide_input *in, const struct mark *m,
+static bool is_no_longer_named(const struct decide_input *in, const struct step_page *page,
                                struct contacts *ret)
 {
-    const struct incident_action *request = request_of_page(in->facts, &m->reason);
-    struct str user = target_user(m->target);
+    const struct incident_action *request = request_of_page(in->facts, &page->reason);
+    struct str user = target_user(page->target);
 
-    if (!mark_is_pending(m) || user.n == 0 ||
-        (mark_is_requested(m) ? request == NULL : !policy_awaits_answer(in)))
+    if (!step_page_is_pending(page) || user.n == 0 ||
+        (step_page_is_requested(page) ? request == NULL : !policy_awaits_answer(in)))
         return false;
     if (request != NULL) {
         add_recipients(in, (struct addressee){.kind = TO_REQUEST, .request = request}, ret);
@@ -122,21 +123,21 @@ static bool is_no_longer_named(const struct decide_input *in, const struct mark 
         add_policies(in, ret);
     }
     VEC_EACH (ret, const struct contact, c) {
-        if (str_eq(c->user, user) || str_eq_c(c->target, m->target))
+        if (str_eq(c->user, user) || str_eq_c(c->target, page->target))
             return false;
     }
     return true;
 }
 
 /* A user who was not in a schedule keeps their pages until they have a successor. */
-static bool is_off_call(const struct decide_input *in, const struct mark *m)
+static bool is_off_call(const struct decide_input *in, const struct step_page *page)
 {
     struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
-    if (!is_no_longer_named(in, m, &all))
+    if (!is_no_longer_named(in, page, &all))
         return false;
-    VEC_EACH (&in->facts->marks, const struct mark, other) {
-        if (other->reason.kind == REASON_SHIFT_CHANGE && !mark_is_requested(m))
+    VEC_EACH (&in->facts->step_pages, const struct step_page, other) {
+        if (other->reason.kind == REASON_SHIFT_CHANGE && !step_page_is_requested(page))
             return true;
     }
     return all.shifts.n > 0;
@@ -144,16 +145,17 @@ static bool is_off_call(const struct decide_input *in, const struct mark *m)
 
 void rule_off_call(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (is_off_call(in, m))
-            change_page(ret, FACT_PAGE_CANCELED, m)->leaves_run = true;
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (is_off_call(in, page))
+            change_page(ret, FACT_PAGE_CANCELED, page)->leaves_run = true;
     }
 }
 
 /* ---- unsent pages whose recipient is gone ---- */
 
 /* Pages the current recipients who have no such page. Returns whether there is a successor. */
-static bool replace(const struct decide_input *in, const struct mark *gone, struct new_facts *ret)
+static bool replace(const struct decide_input *in, const struct step_page *gone,
+                    struct new_facts *ret)
 {
     const struct incident_facts *f = in->facts;
     const struct incident_action *request = request_of_page(f, &gone->reason);
@@ -164,42 +166,44 @@ static bool replace(const struct decide_input *in, const struct mark *gone, stru
 
     VEC_EACH (&all, const struct contact, c) {
         has_user |= c->user.n > 0;
-        if (!contact_has_mark(in, c, &gone->reason) && !contact_has_mark(in, c, &successor))
+        if (!contact_has_step_page(in, c, &gone->reason) &&
+            !contact_has_step_page(in, c, &successor))
             add_contact(ret, c, &gone->reason)->maybe_sent = gone->maybe_sent;
     }
     return has_user || ret->n > 0;
 }
 
-static void cancel_rules_of(const struct decide_input *in, const struct mark *first,
+static void cancel_rules_of(const struct decide_input *in, const struct step_page *first,
                             struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
         /* R9: a page that was tried stays as a failed one, because it has started the delay. */
-        bool has_begun_step = m->tried_after_ms > 0 && !mark_is_delayed(m);
+        bool has_begun_step = page->tried_after_ms > 0 && !step_page_is_delayed(page);
 
-        if (mark_is_pending(m) && !mark_is_requested(m) &&
-            str_eq(target_user(m->target), target_user(first->target)))
-            change_page(ret, has_begun_step ? FACT_PAGE_FAILED : FACT_PAGE_CANCELED, m)
+        if (step_page_is_pending(page) && !step_page_is_requested(page) &&
+            str_eq(target_user(page->target), target_user(first->target)))
+            change_page(ret, has_begun_step ? FACT_PAGE_FAILED : FACT_PAGE_CANCELED, page)
                 ->leaves_run = true;
     }
 }
 
 void rule_replaced_recipient(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
         struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
-        if (ret->n > 0 || in->facts->at.to_acker || mark_is_delayed(m) || mark_is_requested(m) ||
-            m->reason.kind == REASON_SHIFT_CHANGE || !is_no_longer_named(in, m, &all))
+        if (ret->n > 0 || in->facts->at.to_acker || step_page_is_delayed(page) ||
+            step_page_is_requested(page) || page->reason.kind == REASON_SHIFT_CHANGE ||
+            !is_no_longer_named(in, page, &all))
             continue;
-        if ((!reason_is_growth(&m->reason) && replace(in, m, ret)) || is_off_call(in, m))
-            cancel_rules_of(in, m, ret);
+        if ((!reason_is_growth(&page->reason) && replace(in, page, ret)) || is_off_call(in, page))
+            cancel_rules_of(in, page, ret);
     }
 }
 
 /* A later notification rule is replaced by the user's corresponding new rule, and keeps its time.
  */
-static void replace_rule(const struct decide_input *in, const struct mark *gone,
+static void replace_rule(const struct decide_input *in, const struct step_page *gone,
                          struct new_facts *ret)
 {
     struct contacts rules CLEARED_CONTACTS = no_contacts(in);
@@ -208,7 +212,7 @@ static void replace_rule(const struct decide_input *in, const struct mark *gone,
     add_recipients(in, (struct addressee){.kind = TO_USER, .user = target_user(gone->target)},
                    &rules);
     VEC_EACH (&rules, const struct contact, c) {
-        if (c->reminder == gone->reason.reminder && !contact_has_mark(in, c, &gone->reason) &&
+        if (c->reminder == gone->reason.reminder && !contact_has_step_page(in, c, &gone->reason) &&
             (c->reminder > 0 || notified_find(&in->facts->notified, c->target) == NULL) &&
             (found == NULL || found->after_ms == 0))
             found = c;
@@ -220,16 +224,17 @@ static void replace_rule(const struct decide_input *in, const struct mark *gone,
 /* It applies only once the page is due, because another reload may bring the receiver back. */
 void rule_removed_receiver(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->marks, const struct mark, m) {
-        if (!mark_is_pending(m) || !is_due(in, m) || target_is(in, m->target, TARGET_EXISTS) ||
-            !decide_owes_page(in->facts, &m->reason,
+    VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
+        if (!step_page_is_pending(page) || !is_due(in, page) ||
+            target_is(in, page->target, TARGET_EXISTS) ||
+            !decide_owes_page(in->facts, &page->reason,
                               in->firings.is_suppressed || is_interrupted(in)))
             continue;
-        (void)change_page(ret, FACT_PAGE_FAILED, m);
-        if (mark_is_delayed(m) && target_user(m->target).n > 0)
-            replace_rule(in, m, ret);
+        (void)change_page(ret, FACT_PAGE_FAILED, page);
+        if (step_page_is_delayed(page) && target_user(page->target).n > 0)
+            replace_rule(in, page, ret);
         else
-            (void)replace(in, m, ret);
+            (void)replace(in, page, ret);
         return;
     }
 }

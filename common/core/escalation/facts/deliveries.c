@@ -206,22 +206,22 @@ bool deliveries_integration_failed(const struct incident_facts *f, const char *t
 
 /* Returns whether the delivery record is for the mark's page. The step is not compared for an added
  * responder, because that mark is kept across steps and its reason is unique. */
-bool delivery_is_for_mark(const struct incident_facts *f, const struct delivery *d,
-                          const struct mark *m)
+bool delivery_is_for_step_page(const struct incident_facts *f, const struct delivery *d,
+                               const struct step_page *page)
 {
-    return strcmp(d->target, m->target) == 0 && reason_eq(&d->reason, &m->reason) &&
-           (m->reason.kind == REASON_REQUEST ||
+    return strcmp(d->target, page->target) == 0 && reason_eq(&d->reason, &page->reason) &&
+           (page->reason.kind == REASON_REQUEST ||
             (delivery_is_in_round(f, d) && d->step == f->at.step));
 }
 
-bool mark_reached_nobody(const struct incident_facts *f, const struct mark *m)
+bool step_page_reached_nobody(const struct incident_facts *f, const struct step_page *page)
 {
     bool any = false;
 
-    if (!m->done)
-        return m->failed;
+    if (!page->done)
+        return page->failed;
     VEC_EACH (&f->deliveries, const struct delivery, d) {
-        if (!d->accepted || !delivery_is_for_mark(f, d, m))
+        if (!d->accepted || !delivery_is_for_step_page(f, d, page))
             continue;
         if (!d->failed)
             return false;
@@ -229,7 +229,7 @@ bool mark_reached_nobody(const struct incident_facts *f, const struct mark *m)
     }
     /* If the mark has no record, its page was sent under the previous owner or by an older release,
      * so fall back to all records of the target. */
-    return any || deliveries_target_failed(f, str_from(m->target));
+    return any || deliveries_target_failed(f, str_from(page->target));
 }
 
 bool deliveries_round_reached(const struct incident_facts *f)
@@ -241,8 +241,8 @@ bool deliveries_round_reached(const struct incident_facts *f)
             d->reason.kind != REASON_REQUEST)
             return true;
     }
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (m->done && m->reason.kind != REASON_REQUEST && !mark_reached_nobody(f, m))
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (page->done && page->reason.kind != REASON_REQUEST && !step_page_reached_nobody(f, page))
             return true;
     }
     return false;

@@ -13,7 +13,7 @@
  * that fails. */
 #pragma once
 
-#include "common/core/escalation/facts/marks.h"
+#include "common/core/escalation/facts/step_pages.h"
 
 #define DELIVERIES_MAX 128 /* Limit per incident. The oldest record is dropped first. */
 
@@ -56,11 +56,11 @@ struct deliveries {
 
 bool round_has_flag(const struct incident_facts *f, struct round_flag flag);
 bool delivery_is_in_round(const struct incident_facts *f, const struct delivery *d);
-bool delivery_is_for_mark(const struct incident_facts *f, const struct delivery *d,
-                          const struct mark *m);
+bool delivery_is_for_step_page(const struct incident_facts *f, const struct delivery *d,
+                               const struct step_page *page);
 /* Returns whether the mark's page was rejected, or was accepted and then reported as
  * undelivered. */
-bool mark_reached_nobody(const struct incident_facts *f, const struct mark *m);
+bool step_page_reached_nobody(const struct incident_facts *f, const struct step_page *page);
 /* Returns whether the target was paged in this run and all those pages were reported as
  * undelivered. Outdated deliveries are ignored. */
 bool deliveries_target_failed(const struct incident_facts *f, struct str target);

@@ -7,9 +7,9 @@
 void facts_clear(struct incident_facts *f)
 {
     shared_incident_clear(&f->shared);
-    VEC_EACH (&f->marks, struct mark, m)
-        free(m->target);
-    VEC_CLEAR(&f->marks);
+    VEC_EACH (&f->step_pages, struct step_page, page)
+        free(page->target);
+    VEC_CLEAR(&f->step_pages);
     notified_clear(&f->notified);
     shifts_clear(&f->shifts);
     VEC_CLEAR(&f->actions);
@@ -25,8 +25,8 @@ bool facts_have_paged(const struct incident_facts *f, struct str user)
             return true;
     }
     /* A page may arrive before the receiver has confirmed it. */
-    for (size_t n = 0; n < f->marks.n; n++) {
-        if (user.n > 0 && str_eq(target_user(f->marks.v[n].target), user))
+    for (size_t n = 0; n < f->step_pages.n; n++) {
+        if (user.n > 0 && str_eq(target_user(f->step_pages.v[n].target), user))
             return true;
     }
     return false;
@@ -36,11 +36,11 @@ bool facts_have_paged(const struct incident_facts *f, struct str user)
 
 void facts_start_timers(struct incident_facts *f, struct now now)
 {
-    VEC_EACH (&f->marks, struct mark, m) {
-        if (mark_is_delayed(m) && m->due_mono_ms == 0)
-            m->due_mono_ms = now.mono_ms + (clamp_i64(m->due_wall_ms, now.wall_ms,
-                                                      now.wall_ms + PAGE_DELAY_MAX_MS) -
-                                            now.wall_ms);
+    VEC_EACH (&f->step_pages, struct step_page, page) {
+        if (step_page_is_delayed(page) && page->due_mono_ms == 0)
+            page->due_mono_ms = now.mono_ms + (clamp_i64(page->due_wall_ms, now.wall_ms,
+                                                         now.wall_ms + PAGE_DELAY_MAX_MS) -
+                                               now.wall_ms);
     }
     VEC_EACH (&f->deliveries, struct delivery, d) {
         if (d->failed && d->known_mono_ms == 0)
@@ -75,7 +75,7 @@ static unsigned merge_step(struct incident_facts *f, const struct incident_facts
         if (other->at.run == f->at.run && (r->accepted || order >= 0))
             (void)notified_add(&f->notified, str_from(r->name), r->accepted);
     }
-    changed = marks_merge(f, &other->marks, order >= 0 && other->at.step >= 0);
+    changed = step_pages_merge(f, &other->step_pages, order >= 0 && other->at.step >= 0);
     VEC_EACH (&other->shifts, const struct shift_fact, s)
         changed |= order >= 0 &&
                    shifts_add(&f->shifts, str_from(s->schedule), str_from(s->users), s->changes);
@@ -145,11 +145,11 @@ void facts_copy(struct incident_facts *ret, const struct incident_facts *f)
     copy_shared(&ret->shared, &f->shared);
     VEC_EACH (&f->actions, const struct incident_action, d)
         *VEC_PUSH(&ret->actions) = *d;
-    VEC_EACH (&f->marks, const struct mark, from) {
-        struct mark *m = VEC_PUSH(&ret->marks);
+    VEC_EACH (&f->step_pages, const struct step_page, from) {
+        struct step_page *page = VEC_PUSH(&ret->step_pages);
 
-        *m = *from;
-        m->target = xstrdup(from->target);
+        *page = *from;
+        page->target = xstrdup(from->target);
     }
     (void)merge_step(ret, f, 0);
     (void)merge_messages(ret, f);

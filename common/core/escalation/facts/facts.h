@@ -3,11 +3,11 @@
 #pragma once
 
 #include "common/core/escalation/facts/deliveries.h"
-#include "common/core/escalation/facts/marks.h"
 #include "common/core/escalation/facts/messages.h"
 #include "common/core/escalation/facts/requests.h"
 #include "common/core/escalation/facts/sent_pages.h"
 #include "common/core/escalation/facts/shared_incident.h"
+#include "common/core/escalation/facts/step_pages.h"
 
 /* This is a macro so that struct incident can have these members under their own names. */
 #define INCIDENT_FACTS_MEMBERS \
@@ -17,7 +17,7 @@
             SHARED_INCIDENT_MEMBERS \
         }; \
     }; \
-    struct marks marks; \
+    struct step_pages step_pages; \
     struct notified notified; \
     struct shift_facts shifts; \
     struct incident_actions actions; \

@@ -4,18 +4,18 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 
-static const struct json_field mark_fields[] = {
-    JSON_FIELD(struct mark, "target", target),
-    JSON_FIELD(struct mark, "reason", reason.text),
-    JSON_FIELD(struct mark, "done", done),
-    JSON_FIELD(struct mark, "due_at_ms", due_wall_ms, .optional = true),
-    JSON_FIELD(struct mark, "tried_ms", tried_after_ms, .optional = true),
+static const struct json_field step_page_fields[] = {
+    JSON_FIELD(struct step_page, "target", target),
+    JSON_FIELD(struct step_page, "reason", reason.text),
+    JSON_FIELD(struct step_page, "done", done),
+    JSON_FIELD(struct step_page, "due_at_ms", due_wall_ms, .optional = true),
+    JSON_FIELD(struct step_page, "tried_ms", tried_after_ms, .optional = true),
 };
 /* Fields of a mark that appear only in the mirror. A rejected page is also sent as `done`, so older
  * nodes that ignore `refused` do not retry it. */
-static const struct json_field mirror_mark_fields[] = {
-    JSON_FIELD(struct mark, "refused", failed, .optional = true),
-    JSON_FIELD(struct mark, "unsure", maybe_sent, .optional = true),
+static const struct json_field mirror_step_page_fields[] = {
+    JSON_FIELD(struct step_page, "refused", failed, .optional = true),
+    JSON_FIELD(struct step_page, "unsure", maybe_sent, .optional = true),
 };
 
 static const struct json_field shift_fields[] = {
@@ -44,16 +44,17 @@ static void put_shifts(struct json_writer *w, const struct shift_facts *l)
 }
 
 void facts_write_row(struct json_writer *w, const struct incident_facts *f,
-                     bool (*is_sending)(const struct incident_facts *f, const struct mark *m))
+                     bool (*is_sending)(const struct incident_facts *f,
+                                        const struct step_page *page))
 {
     shared_incident_write_row(w, &f->shared);
     JSON_PUT(w, KV("resolved", f->resolved));
     json_key_array(w, "pages");
-    VEC_EACH (&f->marks, const struct mark, m) {
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
         json_open_object(w);
-        JSON_PUT_FIELDS(w, mark_fields, m);
-        JSON_PUT(w, KV("failed", m->failed));
-        if (mark_is_pending(m) && is_sending(f, m))
+        JSON_PUT_FIELDS(w, step_page_fields, page);
+        JSON_PUT(w, KV("failed", page->failed));
+        if (step_page_is_pending(page) && is_sending(f, page))
             JSON_PUT(w, kv_bool("sending", true));
         json_close_object(w);
     }
@@ -68,15 +69,15 @@ void facts_write_row(struct json_writer *w, const struct incident_facts *f,
 static void put_mirror_pages(struct json_writer *w, const struct incident_facts *f)
 {
     json_key_array(w, "pages");
-    VEC_EACH (&f->marks, const struct mark, m) {
-        struct mark sent = *m;
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        struct step_page sent = *page;
 
-        sent.done = m->done || m->failed;
-        sent.maybe_sent = m->maybe_sent && !m->done;
-        sent.tried_after_ms = sent.done && m->tried_after_ms == 1 ? 0 : m->tried_after_ms;
+        sent.done = page->done || page->failed;
+        sent.maybe_sent = page->maybe_sent && !page->done;
+        sent.tried_after_ms = sent.done && page->tried_after_ms == 1 ? 0 : page->tried_after_ms;
         json_open_object(w);
-        JSON_PUT_FIELDS(w, mark_fields, &sent);
-        JSON_PUT_FIELDS(w, mirror_mark_fields, &sent);
+        JSON_PUT_FIELDS(w, step_page_fields, &sent);
+        JSON_PUT_FIELDS(w, mirror_step_page_fields, &sent);
         json_close_object(w);
     }
     json_close_array(w);
@@ -108,22 +109,23 @@ static void notified_read(const struct json_view *o, struct notified *t)
     }
 }
 
-static bool read_marks(const struct json_view *list, struct incident_facts *f)
+static bool read_step_pages(const struct json_view *list, struct incident_facts *f)
 {
     bool all = true;
 
     JSON_VIEW_EACH (list, it) {
-        struct mark m = {.target = NULL};
+        struct step_page page = {.target = NULL};
 
-        if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
-            JSON_GET_FIELDS(it, mirror_mark_fields, &m, NULL) == 0 &&
-            JSON_GET(it, NULL, INTO("failed", &m.failed), INTO("sending", &m.interrupted)) == 0) {
-            m.reason = reason_parse(str_from(m.reason.text));
-            m.done = m.done && !m.failed;
-            *VEC_PUSH(&f->marks) = m;
+        if (JSON_GET_FIELDS(it, step_page_fields, &page, NULL) == 0 &&
+            JSON_GET_FIELDS(it, mirror_step_page_fields, &page, NULL) == 0 &&
+            JSON_GET(it, NULL, INTO("failed", &page.failed), INTO("sending", &page.interrupted)) ==
+                0) {
+            page.reason = reason_parse(str_from(page.reason.text));
+            page.done = page.done && !page.failed;
+            *VEC_PUSH(&f->step_pages) = page;
             continue;
         }
-        free(m.target);
+        free(page.target);
         all = false;
     }
     return all;
@@ -143,11 +145,11 @@ static void read_shifts(const struct json_view *list, struct shift_facts *l)
 
 static bool read_pages(const struct json_view *o, struct incident_facts *f, bool is_row)
 {
-    const struct json_view *marks = NULL, *notified = NULL, *sent_pages = NULL, *shifts = NULL;
+    const struct json_view *step_pages = NULL, *notified = NULL, *sent_pages = NULL, *shifts = NULL;
 
-    if (JSON_GET(o, NULL, INTO_ARRAY("pages", &marks), INTO_ARRAY("paged", &sent_pages),
+    if (JSON_GET(o, NULL, INTO_ARRAY("pages", &step_pages), INTO_ARRAY("paged", &sent_pages),
                  INTO_OBJECT("told_to", &notified), INTO_ARRAY("shifts", &shifts)) < 0 ||
-        f->at.step >= POLICY_STEPS_MAX || (!read_marks(marks, f) && is_row))
+        f->at.step >= POLICY_STEPS_MAX || (!read_step_pages(step_pages, f) && is_row))
         return false;
     notified_read(notified, &f->notified);
     read_shifts(shifts, &f->shifts);
@@ -170,9 +172,9 @@ bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct 
     else
         facts_raise_rounds(f, f->at.round);
     /* Rows from older versions record the notified receivers only in the marks. */
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (!mark_is_requested(m))
-            (void)notified_add(&f->notified, str_from(m->target), m->done);
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (!step_page_is_requested(page))
+            (void)notified_add(&f->notified, str_from(page->target), page->done);
     }
     VEC_EACH (&f->acks, struct ack, a)
         a->at_mono_ms = now.mono_ms - max_i64(0, now.wall_ms - a->at_wall_ms);

@@ -10,7 +10,8 @@
 /* `is_sending` returns whether this process may send a pending page, which its successor must know
  * after a crash. */
 void facts_write_row(struct json_writer *w, const struct incident_facts *f,
-                     bool (*is_sending)(const struct incident_facts *f, const struct mark *m));
+                     bool (*is_sending)(const struct incident_facts *f,
+                                        const struct step_page *page));
 void facts_write_mirror(struct json_writer *w, const struct incident_facts *f,
                         enum brevity brevity);
 bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct now now);

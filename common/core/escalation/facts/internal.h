@@ -26,12 +26,13 @@ void shared_incident_merge_owner(struct shared_incident *s, const struct shared_
 unsigned shared_incident_merge_progress(struct shared_incident *s,
                                         const struct shared_incident *other);
 
-/* marks.c */
+/* step_pages.c */
 /* Returns NULL if the list is full. */
-struct mark *marks_add(struct marks *l, struct str target, const struct reason *reason);
-void marks_remove(struct marks *l, struct mark *m);
+struct step_page *step_pages_add(struct step_pages *l, struct str target,
+                                 const struct reason *reason);
+void step_pages_remove(struct step_pages *l, struct step_page *page);
 /* Of an earlier step, it merges only the pages of requests. */
-bool marks_merge(struct incident_facts *f, const struct marks *other, bool is_same_step);
+bool step_pages_merge(struct incident_facts *f, const struct step_pages *other, bool is_same_step);
 bool notified_add(struct notified *t, struct str receiver, bool accepted);
 /* Forgets a receiver whose page was canceled, unless it has accepted another page. */
 void notified_withdraw(struct notified *t, struct str receiver);

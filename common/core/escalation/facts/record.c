@@ -96,16 +96,16 @@ void facts_begin_before_policy(struct incident_facts *f, int64_t wall_ms, unsign
 
 void facts_leave_step(struct incident_facts *f, const bool *carried)
 {
-    for (size_t n = f->marks.n; n-- > 0;) {
-        struct mark *m = &f->marks.v[n];
+    for (size_t n = f->step_pages.n; n-- > 0;) {
+        struct step_page *page = &f->step_pages.v[n];
 
-        m->tried_after_ms = m->tried_after_ms > 0;
-        if (mark_outlasts_steps(f, m))
+        page->tried_after_ms = page->tried_after_ms > 0;
+        if (step_page_outlasts_steps(f, page))
             continue;
         if (carried == NULL || !carried[n])
-            marks_remove(&f->marks, m);
-        else if (!mark_is_delayed(m))
-            m->due_wall_ms = f->step_wall_ms;
+            step_pages_remove(&f->step_pages, page);
+        else if (!step_page_is_delayed(page))
+            page->due_wall_ms = f->step_wall_ms;
     }
     shifts_clear(&f->shifts);
 }
@@ -140,49 +140,50 @@ static void reset_position(struct incident_facts *f, bool begins_run)
 
 /* ---- pages ---- */
 
-static void set_due(struct mark *m, int64_t after_ms, struct now now)
+static void set_due(struct step_page *page, int64_t after_ms, struct now now)
 {
-    m->due_mono_ms = now.mono_ms + after_ms;
-    m->due_wall_ms = now.wall_ms + after_ms;
+    page->due_mono_ms = now.mono_ms + after_ms;
+    page->due_wall_ms = now.wall_ms + after_ms;
 }
 
 /* A page that is still pending from an earlier step keeps its time, unless the new one has no
  * delay. */
 static bool add_page(struct incident_facts *f, const struct page_fact *page, struct now now)
 {
-    struct mark *m = mark_find(&f->marks, page->target, &page->reason);
+    struct step_page *step_page = step_page_find(&f->step_pages, page->target, &page->reason);
     bool is_delayed = page->is_delayed || page->after_ms > 0;
     bool changed = notified_add(&f->notified, page->target, false);
 
-    if (m != NULL && !is_delayed)
-        m->due_mono_ms = m->due_wall_ms = 0;
-    if (m != NULL || (m = marks_add(&f->marks, page->target, &page->reason)) == NULL)
+    if (step_page != NULL && !is_delayed)
+        step_page->due_mono_ms = step_page->due_wall_ms = 0;
+    if (step_page != NULL ||
+        (step_page = step_pages_add(&f->step_pages, page->target, &page->reason)) == NULL)
         return changed;
-    m->own = !page->is_announcement;
-    m->done = page->done;
-    m->maybe_sent = page->maybe_sent;
-    m->accepted_by = page->skipped_integrations;
+    step_page->own = !page->is_announcement;
+    step_page->done = page->done;
+    step_page->maybe_sent = page->maybe_sent;
+    step_page->accepted_by = page->skipped_integrations;
     if (is_delayed)
-        set_due(m, page->after_ms, now);
+        set_due(step_page, page->after_ms, now);
     return true;
 }
 
 static bool change_page(struct incident_facts *f, const struct new_fact *fact, struct now now)
 {
-    struct mark *m = mark_find(&f->marks, fact->page.target, &fact->page.reason);
+    struct step_page *page = step_page_find(&f->step_pages, fact->page.target, &fact->page.reason);
 
-    if (m == NULL)
+    if (page == NULL)
         return false;
     if (fact->page.leaves_run)
         notified_withdraw(&f->notified, fact->page.target);
     if (fact->kind == FACT_PAGE_ADVANCED)
-        set_due(m, 0, now);
+        set_due(page, 0, now);
     else if (fact->kind == FACT_PAGE_FAILED)
-        m->failed = true;
+        page->failed = true;
     else if (fact->kind == FACT_FAILURE_HANDLED)
-        m->failure = FAILURE_NONE;
+        page->failure = FAILURE_NONE;
     else
-        marks_remove(&f->marks, m);
+        step_pages_remove(&f->step_pages, page);
     return true;
 }
 

@@ -80,12 +80,12 @@ void facts_set_forced(struct incident_facts *f, bool forced);
 
 /* ---- the outcomes of pages ---- */
 
-void facts_page_tried(struct mark *m, int64_t after_ms);
-void facts_page_in_doubt(struct mark *m);
+void facts_page_tried(struct step_page *page, int64_t after_ms);
+void facts_page_in_doubt(struct step_page *page);
 /* A mail server has accepted the page for only some addresses, so it is pending again. */
-void facts_page_deferred(struct mark *m);
+void facts_page_deferred(struct step_page *page);
 /* The last integration has finished. The page has failed only if no integration has accepted it. */
-void facts_page_finished(struct mark *m, enum page_failure failure);
+void facts_page_finished(struct step_page *page, enum page_failure failure);
 
 struct page_outcome {
     struct str key;

@@ -196,10 +196,10 @@ bool request_pages_user(const struct incident_facts *f, const struct incident_ac
 {
     if (action_target(d) == NAMES_USER)
         return str_eq_c(user, d->name);
-    VEC_EACH (&f->marks, const struct mark, m) {
-        struct str target = str_from(m->target);
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        struct str target = str_from(page->target);
 
-        if (request_has_page(d, &m->reason) &&
+        if (request_has_page(d, &page->reason) &&
             str_eq(str_sub(target, 0, str_find_char(target, '/')), user))
             return true;
     }
@@ -217,8 +217,8 @@ bool requests_await_user(const struct incident_facts *f, struct str user)
 
 bool requests_await_target(const struct incident_facts *f, const char *target)
 {
-    VEC_EACH (&f->marks, const struct mark, m) {
-        if (strcmp(m->target, target) == 0 && request_of_page(f, &m->reason) != NULL)
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (strcmp(page->target, target) == 0 && request_of_page(f, &page->reason) != NULL)
             return true;
     }
     return false;

@@ -18,7 +18,7 @@
 struct followup_message;
 
 struct sent_page {
-    FACT char *FACT target;      /* Receiver name or USER/RECEIVER, as in struct mark. */
+    FACT char *FACT target;      /* Receiver name or USER/RECEIVER, as in struct step_page. */
     FACT char *FACT integration; /* The receiver's integration, such as "webhook[0]". */
     /* Key under which the service keeps the page open, or "" if the integration keeps no pages open
      * and one follow-up covers all of them. */

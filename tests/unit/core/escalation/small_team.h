@@ -181,27 +181,29 @@ enum page_fate { PAGE_ACCEPTED, PAGE_REJECTED, PAGE_UNDELIVERED, PAGE_BUSY };
 /* Sends all pages that are owed and due. */
 static inline void team_send(struct small_team *t, enum page_fate fate)
 {
-    VEC_EACH (&t->facts->marks, struct mark, m) {
+    VEC_EACH (&t->facts->step_pages, struct step_page, step_page) {
         const struct position *at = &t->facts->at;
-        struct page_outcome page = {.target = m->target, .reason = m->reason};
+        struct page_outcome page = {.target = step_page->target, .reason = step_page->reason};
         char key[200];
 
-        if (!mark_is_pending(m) || m->due_mono_ms > t->now_ms ||
-            !decide_owes_page(t->facts, &m->reason, false))
+        if (!step_page_is_pending(step_page) || step_page->due_mono_ms > t->now_ms ||
+            !decide_owes_page(t->facts, &step_page->reason, false))
             continue;
         (void)snprintf(key, sizeof(key), "%u %u %u %d %s %s", at->run, at->phase, at->round,
-                       at->step, m->target, m->reason.text);
+                       at->step, step_page->target, step_page->reason.text);
         page.key = str_from(key);
-        message_facts_record(&t->facts->messages,
-                             &(struct message_fact){unconst(m->target), .sent_wall_ms = t->now_ms});
-        facts_page_tried(m, 1);
-        facts_page_finished(m, fate == PAGE_REJECTED ? FAILURE_REJECTED : FAILURE_NONE);
+        message_facts_record(
+            &t->facts->messages,
+            &(struct message_fact){unconst(step_page->target), .sent_wall_ms = t->now_ms});
+        facts_page_tried(step_page, 1);
+        facts_page_finished(step_page, fate == PAGE_REJECTED ? FAILURE_REJECTED : FAILURE_NONE);
         if (fate == PAGE_REJECTED)
             continue;
         facts_page_accepted(t->facts, &page, true);
-        (void)facts_page_sent(
-            t->facts, &(struct sent_page_fact){m->target, "twilio[0]", "", t->node, t->now_ms});
-        if (fate == PAGE_UNDELIVERED || (fate == PAGE_BUSY && strstr(m->target, "call") != NULL))
+        (void)facts_page_sent(t->facts, &(struct sent_page_fact){step_page->target, "twilio[0]", "",
+                                                                 t->node, t->now_ms});
+        if (fate == PAGE_UNDELIVERED ||
+            (fate == PAGE_BUSY && strstr(step_page->target, "call") != NULL))
             facts_page_reported(t->facts, &page,
                                 fate == PAGE_BUSY ? REPORTED_BUSY : REPORTED_UNDELIVERED,
                                 team_now(t));
@@ -252,15 +254,15 @@ static inline int team_compare_lines(const void *a, const void *b)
 static inline const char *team_owed(const struct small_team *t, int64_t horizon_ms, struct arena *a)
 {
     const struct decide_input in = team_input(t);
-    struct str lines[INCIDENT_MARKS_MAX + SENT_PAGES_MAX], ret = STR("");
+    struct str lines[INCIDENT_STEP_PAGES_MAX + SENT_PAGES_MAX], ret = STR("");
     size_t n = 0;
 
-    VEC_EACH (&t->facts->marks, const struct mark, m) {
-        int64_t wait_ms = max_i64(0, m->due_mono_ms - t->now_ms);
+    VEC_EACH (&t->facts->step_pages, const struct step_page, page) {
+        int64_t wait_ms = max_i64(0, page->due_mono_ms - t->now_ms);
 
-        if (mark_is_pending(m) && wait_ms <= horizon_ms &&
-            decide_owes_page(t->facts, &m->reason, false))
-            lines[n++] = arena_fmt(a, "%s %s%s%.0ld", m->target, m->reason.text,
+        if (step_page_is_pending(page) && wait_ms <= horizon_ms &&
+            decide_owes_page(t->facts, &page->reason, false))
+            lines[n++] = arena_fmt(a, "%s %s%s%.0ld", page->target, page->reason.text,
                                    wait_ms > 0 ? " +" : "", wait_ms / MS_PER_S);
     }
     VEC_EACH (&t->facts->paged, struct sent_page *, p) {

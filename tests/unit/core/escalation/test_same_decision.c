@@ -47,9 +47,9 @@ static struct small_team peer_of(const struct small_team *t)
     return ret;
 }
 
-static bool is_sending(const struct incident_facts *f UNUSED, const struct mark *m)
+static bool is_sending(const struct incident_facts *f UNUSED, const struct step_page *page)
 {
-    return m->own;
+    return page->own;
 }
 
 static struct small_team restored(const struct small_team *t, struct arena *a)

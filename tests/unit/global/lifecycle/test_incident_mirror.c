@@ -16,7 +16,7 @@ static void nodes_agree_on_the_id_and_take_over_the_position(void **state)
     deliver_all(&p.a);
     relay_both_ways(&p);
     assert_int_equal(newest(&p.b)->at.step, 0);
-    assert_true(newest(&p.b)->marks.v[0].done);
+    assert_true(newest(&p.b)->step_pages.v[0].done);
     fail_over(&p);
     assert_int_equal(p.b.sent.n, 0); /* g2 knows that the page of step 1 was accepted. */
     advance_with_duty(&p.b, fra_e1, UUID_A, 80000);
@@ -769,7 +769,7 @@ static void a_claim_that_is_stored_only_in_its_mirror_survives_a_crash(void **st
     world_restart(&p.b);
     assert_int_equal(newest(&p.b)->at.step, 0);
     assert_int_equal(newest(&p.b)->claim, CLAIM_OTHER);
-    assert_int_equal(newest(&p.b)->marks.n, 1);
+    assert_int_equal(newest(&p.b)->step_pages.n, 1);
     pair_clear(&p);
 }
 

@@ -459,7 +459,7 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     pair_run(p, MS_PER_S);
     assert_string_equal(newest(&p->v[1])->team_name, "plat");
     assert_int_equal(newest(&p->v[1])->at.step, 0);
-    assert_true(newest(&p->v[1])->marks.v[0].done);
+    assert_true(newest(&p->v[1])->step_pages.v[0].done);
     assert_int_equal(p->v[1].sent.n, 0);
     PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(count(&p->v[0]), 1);
@@ -519,7 +519,7 @@ static void another_nodes_configuration_does_not_cancel_a_page(void **state)
         }
         if (escalate_pager(global_of_world(w), newest(w), &winner) == PAGER_SELF) {
             assert_false(w->sent.v[0].cancelled);
-            assert_false(newest(w)->marks.v[0].failed);
+            assert_false(newest(w)->step_pages.v[0].failed);
             assert_int_equal(w->sent.n, 1);
             assert_int_equal(other->sent.n, 0);
             checked++;

@@ -105,8 +105,8 @@ static void only_the_last_overdue_reminder_is_sent(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_contains(last_page(&w)->body, "\"reason\":\"step:reminder:2\"");
-    VEC_EACH (&newest(&w)->marks, const struct mark, m)
-        done += m->done;
+    VEC_EACH (&newest(&w)->step_pages, const struct step_page, page)
+        done += page->done;
     assert_int_equal(done, 1);
     deliver_all(&w);
     advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);

@@ -194,9 +194,11 @@ static void a_request_is_replicated_as_a_pending_page(void **state)
     p->partitioned = true;
     (void)incident_request(&p->v[1], i, "responders", "{\"team\":\"storage\"}");
     pair_run(p, 4 * MS_PER_S);
-    assert_null(mark_find(&i->marks, STR("ann/push"), &(struct reason){.text = "responder:2"}));
+    assert_null(
+        step_page_find(&i->step_pages, STR("ann/push"), &(struct reason){.text = "responder:2"}));
     pair_run(p, 2 * MS_PER_S);
-    assert_non_null(mark_find(&i->marks, STR("ann/push"), &(struct reason){.text = "responder:2"}));
+    assert_non_null(
+        step_page_find(&i->step_pages, STR("ann/push"), &(struct reason){.text = "responder:2"}));
     assert_int_equal(p->v[1].sent.n, 0);
     p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);

@@ -56,7 +56,7 @@ static void a_claim_is_sent_with_the_page(void **state)
     assert_int_equal(p->v[1].sent.n, 0);
     deliver_all(&p->v[0]);
     pair_run(p, CLUSTER_DELAY_MS);
-    assert_true(newest(&p->v[1])->marks.v[0].done);
+    assert_true(newest(&p->v[1])->step_pages.v[0].done);
     pair_free(p);
 }
 

@@ -6,7 +6,7 @@
 #include "common/core/escalation/facts/fact.h"
 #include "common/core/escalation/facts/reason.h"
 
-#define INCIDENT_MARKS_MAX 256
+#define INCIDENT_STEP_PAGES_MAX 256
 #define PAGE_DELAY_MAX_MS MS_PER_DAY
 /* Receivers beyond this limit are not recorded, so they may be notified again. */
 #define NOTIFIED_MAX 256
@@ -19,7 +19,7 @@ struct incident_facts;
 /* Why this process has just given up a page. It is reset once `decide` has reacted. */
 enum page_failure { FAILURE_NONE, FAILURE_REJECTED, FAILURE_TOO_URGENT };
 
-struct mark {
+struct step_page {
     FACT char *FACT target;
     FACT struct reason reason;
     FACT bool done;   /* The receiver has accepted the page. */
@@ -44,8 +44,8 @@ struct mark {
     bool interrupted; /* The previous process of this node may have sent the page. */
 };
 
-struct marks {
-    FACT_LIST(struct mark);
+struct step_pages {
+    FACT_LIST(struct step_page);
 };
 
 struct notified_receiver {
@@ -70,33 +70,34 @@ struct shift_facts {
 
 /* Returns the user of a target, or "" if the target is a shared receiver. */
 struct str target_user(const char *text);
-struct mark *mark_find(const struct marks *l, struct str target, const struct reason *reason);
+struct step_page *step_page_find(const struct step_pages *l, struct str target,
+                                 const struct reason *reason);
 
-static inline bool mark_is_pending(const struct mark *m)
+static inline bool step_page_is_pending(const struct step_page *page)
 {
-    return !m->done && !m->failed;
+    return !page->done && !page->failed;
 }
 
-static inline bool mark_is_untried(const struct mark *m)
+static inline bool step_page_is_untried(const struct step_page *page)
 {
-    return m->tried_after_ms == 0 && mark_is_pending(m);
+    return page->tried_after_ms == 0 && step_page_is_pending(page);
 }
 
 /* Returns whether the page is a later notification rule, or is left over from an earlier step. */
-static inline bool mark_is_delayed(const struct mark *m)
+static inline bool step_page_is_delayed(const struct step_page *page)
 {
-    return m->due_wall_ms != 0;
+    return page->due_wall_ms != 0;
 }
 
-static inline bool mark_is_requested(const struct mark *m)
+static inline bool step_page_is_requested(const struct step_page *page)
 {
-    return m->reason.kind == REASON_REQUEST;
+    return page->reason.kind == REASON_REQUEST;
 }
 
 /* Returns whether the page was already due when the current step began. */
-bool mark_precedes_step(const struct incident_facts *f, const struct mark *m);
+bool step_page_precedes_step(const struct incident_facts *f, const struct step_page *page);
 /* Returns whether the mark belongs to a request that is open or has not arrived yet. */
-bool mark_outlasts_steps(const struct incident_facts *f, const struct mark *m);
+bool step_page_outlasts_steps(const struct incident_facts *f, const struct step_page *page);
 
 FACT struct notified_receiver *notified_find(const struct notified *t, struct str receiver);
 bool notified_has_user(const struct notified *t, struct str user);

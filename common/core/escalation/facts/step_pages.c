@@ -13,111 +13,116 @@ struct str target_user(const char *text)
     return slash < target.n ? str_sub(target, 0, slash) : STR_EMPTY;
 }
 
-struct mark *mark_find(const struct marks *l, struct str target, const struct reason *reason)
+struct step_page *step_page_find(const struct step_pages *l, struct str target,
+                                 const struct reason *reason)
 {
-    VEC_EACH (l, struct mark, m) {
-        if (str_eq_c(target, m->target) && reason_eq(reason, &m->reason))
-            return m;
+    VEC_EACH (l, struct step_page, page) {
+        if (str_eq_c(target, page->target) && reason_eq(reason, &page->reason))
+            return page;
     }
     return NULL;
 }
 
-bool mark_precedes_step(const struct incident_facts *f, const struct mark *m)
+bool step_page_precedes_step(const struct incident_facts *f, const struct step_page *page)
 {
-    return mark_is_delayed(m) && m->due_wall_ms < f->step_wall_ms;
+    return step_page_is_delayed(page) && page->due_wall_ms < f->step_wall_ms;
 }
 
-bool mark_outlasts_steps(const struct incident_facts *f, const struct mark *m)
+bool step_page_outlasts_steps(const struct incident_facts *f, const struct step_page *page)
 {
-    return mark_is_requested(m) && !request_is_done(f, &m->reason);
+    return step_page_is_requested(page) && !request_is_done(f, &page->reason);
 }
 
-struct mark *marks_add(struct marks *l, struct str target, const struct reason *reason)
+struct step_page *step_pages_add(struct step_pages *l, struct str target,
+                                 const struct reason *reason)
 {
-    if (l->n >= INCIDENT_MARKS_MAX)
+    if (l->n >= INCIDENT_STEP_PAGES_MAX)
         return NULL;
-    *VEC_PUSH(l) = (struct mark){.target = xstrndup(target.p, target.n), .reason = *reason};
+    *VEC_PUSH(l) = (struct step_page){.target = xstrndup(target.p, target.n), .reason = *reason};
     return &l->v[l->n - 1];
 }
 
-void marks_remove(struct marks *l, struct mark *m)
+void step_pages_remove(struct step_pages *l, struct step_page *page)
 {
-    free(m->target);
-    VEC_REMOVE(l, (size_t)(m - l->v));
+    free(page->target);
+    VEC_REMOVE(l, (size_t)(page - l->v));
 }
 
 void facts_cancel_pending_pages(struct incident_facts *f)
 {
-    for (size_t n = f->marks.n; n-- > 0;) {
-        if (mark_is_pending(&f->marks.v[n]) && !mark_is_requested(&f->marks.v[n]))
-            marks_remove(&f->marks, &f->marks.v[n]);
+    for (size_t n = f->step_pages.n; n-- > 0;) {
+        if (step_page_is_pending(&f->step_pages.v[n]) &&
+            !step_page_is_requested(&f->step_pages.v[n]))
+            step_pages_remove(&f->step_pages, &f->step_pages.v[n]);
     }
 }
 
-void facts_page_tried(struct mark *m, int64_t after_ms)
+void facts_page_tried(struct step_page *page, int64_t after_ms)
 {
-    if (m->tried_after_ms == 0)
-        m->tried_after_ms = max_i64(1, after_ms);
+    if (page->tried_after_ms == 0)
+        page->tried_after_ms = max_i64(1, after_ms);
 }
 
-void facts_page_in_doubt(struct mark *m)
+void facts_page_in_doubt(struct step_page *page)
 {
-    m->maybe_sent = true;
+    page->maybe_sent = true;
 }
 
-void facts_page_deferred(struct mark *m)
+void facts_page_deferred(struct step_page *page)
 {
-    m->done = false;
-    m->maybe_sent = true;
+    page->done = false;
+    page->maybe_sent = true;
 }
 
-void facts_page_finished(struct mark *m, enum page_failure failure)
+void facts_page_finished(struct step_page *page, enum page_failure failure)
 {
-    m->done = m->done || m->partly_accepted || failure == FAILURE_NONE;
-    m->failed = !m->done;
-    m->failure = m->failed ? failure : FAILURE_NONE;
+    page->done = page->done || page->partly_accepted || failure == FAILURE_NONE;
+    page->failed = !page->done;
+    page->failure = page->failed ? failure : FAILURE_NONE;
 }
 
 /* The earlier time wins, and an acceptance outweighs a failure. */
-static bool merge_mark(struct mark *m, const struct mark *other, int64_t tried_after_ms)
+static bool merge_step_page(struct step_page *page, const struct step_page *other,
+                            int64_t tried_after_ms)
 {
     bool changed =
-        tried_after_ms > 0 && (m->tried_after_ms == 0 || tried_after_ms < m->tried_after_ms);
+        tried_after_ms > 0 && (page->tried_after_ms == 0 || tried_after_ms < page->tried_after_ms);
 
     if (changed)
-        m->tried_after_ms = tried_after_ms;
-    if (!m->own && other->due_wall_ms < m->due_wall_ms) {
-        m->due_wall_ms = other->due_wall_ms;
-        m->due_mono_ms = 0;
+        page->tried_after_ms = tried_after_ms;
+    if (!page->own && other->due_wall_ms < page->due_wall_ms) {
+        page->due_wall_ms = other->due_wall_ms;
+        page->due_mono_ms = 0;
     }
-    m->maybe_sent |= other->maybe_sent && mark_is_pending(m);
-    changed |= RAISE(m->done, other->done);
-    if (m->done)
-        m->failed = false;
+    page->maybe_sent |= other->maybe_sent && step_page_is_pending(page);
+    changed |= RAISE(page->done, other->done);
+    if (page->done)
+        page->failed = false;
     else
-        changed |= RAISE(m->failed, other->failed);
+        changed |= RAISE(page->failed, other->failed);
     return changed;
 }
 
-bool marks_merge(struct incident_facts *f, const struct marks *other, bool is_same_step)
+bool step_pages_merge(struct incident_facts *f, const struct step_pages *other, bool is_same_step)
 {
     bool changed = false;
 
-    VEC_EACH (other, const struct mark, from) {
+    VEC_EACH (other, const struct step_page, from) {
         struct str target = str_from(from->target);
-        struct mark *m = mark_find(&f->marks, target, &from->reason);
+        struct step_page *page = step_page_find(&f->step_pages, target, &from->reason);
 
-        if (target.n == 0 || !(is_same_step || mark_outlasts_steps(f, from)))
+        if (target.n == 0 || !(is_same_step || step_page_outlasts_steps(f, from)))
             continue;
-        if (!mark_is_requested(from)) /* Older releases have no separate list. */
+        if (!step_page_is_requested(from)) /* Older releases have no separate list. */
             (void)notified_add(&f->notified, target, from->done);
-        if (m == NULL && (m = marks_add(&f->marks, target, &from->reason)) != NULL) {
-            m->due_wall_ms = from->due_wall_ms;
+        if (page == NULL &&
+            (page = step_pages_add(&f->step_pages, target, &from->reason)) != NULL) {
+            page->due_wall_ms = from->due_wall_ms;
             changed = true;
         }
-        if (m != NULL)
-            changed |=
-                merge_mark(m, from, is_same_step ? from->tried_after_ms : from->tried_after_ms > 0);
+        if (page != NULL)
+            changed |= merge_step_page(
+                page, from, is_same_step ? from->tried_after_ms : from->tried_after_ms > 0);
         f->page_accepted |= from->done;
     }
     return changed;
