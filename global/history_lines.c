@@ -24,9 +24,9 @@ struct recorder_state {
     const char *node; /* Name of this node. */
     const struct engine_output *o;
     struct now now;
-    /* Index at which the search for the next member row starts. Member rows are in the same order
+    /* Index at which the search for the next report row starts. Report rows are in the same order
      * as the ledger rows. */
-    size_t members_at;
+    size_t reports_at;
     struct indexed_row *incidents, *incident_entries;
     struct arena *scratch;
 };
@@ -82,20 +82,20 @@ static struct str labels_field(struct str row)
 
 /* ---- alerts ---- */
 
-/* Returns the member row that was written together with the ledger row, or NULL. The key of a
- * member row is "STREAM FINGERPRINT". */
-static const struct row_op *find_member_row(struct recorder_state *t, const struct ledger_row *r)
+/* Returns the report row that was written together with the ledger row, or NULL. The key of a
+ * report row is "STREAM FINGERPRINT". */
+static const struct row_op *find_report_row(struct recorder_state *t, const struct ledger_row *r)
 {
     char key[128];
     int n = snprintf(key, sizeof(key), STR_FMT " %016lx", STR_ARG(r->stream), r->fp);
 
-    for (size_t i = t->members_at; i < t->o->rows_n; i++) {
+    for (size_t i = t->reports_at; i < t->o->rows_n; i++) {
         const struct row_op *row = &t->o->rows[i];
 
-        if (row->kind != GLOBAL_ROW_MEMBER || row->remove || (size_t)n != row->key.n ||
+        if (row->kind != GLOBAL_ROW_REPORT || row->remove || (size_t)n != row->key.n ||
             memcmp(row->key.p, key, row->key.n) != 0)
             continue;
-        t->members_at = i + 1;
+        t->reports_at = i + 1;
         return row;
     }
     return NULL;
@@ -155,7 +155,7 @@ static void record_alert(struct recorder_state *t, const struct ledger_row *r)
 
     if (!firing && !mute && !resolved && !unmute)
         return;
-    row = find_member_row(t, r);
+    row = find_report_row(t, r);
     if (row == NULL)
         return;
     if ((firing || resolved) &&

@@ -166,8 +166,8 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
     case GLOBAL_ROW_STREAM:
         ok = stream_restore(g, row);
         break;
-    case GLOBAL_ROW_MEMBER:
-        ok = member_restore(g, row, out_arena(out));
+    case GLOBAL_ROW_REPORT:
+        ok = report_restore(g, row, out_arena(out));
         break;
     case GLOBAL_ROW_MIRROR:
         ok = mirror_restore(g, row, out_arena(out));
@@ -222,7 +222,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     edit_sync_start(g, out);
     user_notices_start(g);
     streams_start(g);
-    members_start(g);
+    report_table_start(g);
     mirrors_start(g, start, out);
     mirror_kinds_start(g, out);
     incident_start(g, out);
@@ -237,7 +237,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     global_cluster_start(g, start, out);
     record_config(g, "start", out);
     OUT_LOG(out, LOG_INFO, "global", "global node started", KV("node", g->context.name),
-            KV("members", member_count(g)), KV("streams", stream_count(g)),
+            KV("members", report_count(g)), KV("streams", stream_count(g)),
             KV("mirrors", mirror_count(g)));
 }
 
@@ -371,7 +371,7 @@ static int64_t run_background(struct global *g, struct out *out)
     if (g->context.stopping && !g->context.handed_over)
         wake = min_i64(wake, shutdown_run(g, out));
     global_cluster_run(g, out);
-    wake = min_i64(wake, members_tick(g, out));
+    wake = min_i64(wake, report_table_tick(g, out));
     if (g->context
             .dry_run) /* The remaining checks look for failures, which a dry run does not have. */
         return wake;
@@ -542,20 +542,20 @@ static void on_duty_change(struct global *g, struct site *site, struct out *out)
     rosters_review(g, site);
 }
 
-static void on_member(struct global *g, struct member *m, enum member_change change,
+static void on_report(struct global *g, struct report *report, enum report_change change,
                       struct out *out)
 {
-    if (change == MEMBER_RESOLVED && !g->context.dry_run)
-        missed_alerts_note(g, m, out);
-    incident_on_member(g, m, change, out);
+    if (change == REPORT_RESOLVED && !g->context.dry_run)
+        missed_alerts_note(g, report, out);
+    incident_on_report(g, report, change, out);
 }
 
 static const struct global_events events = {
     .on_table_full = incident_on_table_full,
-    .on_member = on_member,
+    .on_report = on_report,
     .on_past_episode = incident_on_past_episode,
     .on_heir = incident_on_heir,
-    .drop_member = incident_drop_member,
+    .drop_report = incident_drop_report,
     .resolved_elsewhere = incident_resolved_elsewhere,
     .on_contact_change = node_status_contact_changed,
     .on_site_heard = unreachable_on_contact,
@@ -593,7 +593,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->pending_writes = pending_writes_new();
     m->rejections = rejections_new();
     m->streams = streams_new();
-    m->members = members_new();
+    m->reports = report_table_new();
     m->clocks = clocks_new();
     m->mirrors = mirrors_new();
     m->mirror_kind_states = mirror_kind_states_new(g);
@@ -707,7 +707,7 @@ static void free_modules(struct global *g)
     mirror_kind_states_free(g);
     mirrors_free(g);
     free(node_modules(g)->clocks);
-    members_free(g);
+    report_table_free(g);
     streams_free(g);
     rejections_free(g);
     pending_writes_free(g);
@@ -733,7 +733,7 @@ static void free_global(struct engine *e)
 
 static uint64_t digest(const struct engine *e)
 {
-    /* The engine is the first member of struct global. */
+    /* The engine is the first report of struct global. */
     return global_digest((const struct global *)(const void *)e);
 }
 
@@ -754,8 +754,8 @@ struct engine *global_new(const struct global_options *options)
     g->context.aws = options->aws;
     g->context.version = xstrdup(options->version != NULL ? options->version : "");
     g->context.limits = options->limits;
-    if (g->context.limits.members_max == 0)
-        g->context.limits.members_max = GLOBAL_MEMBERS_MAX;
+    if (g->context.limits.reports_max == 0)
+        g->context.limits.reports_max = GLOBAL_REPORTS_MAX;
     if (g->context.limits.incidents_max == 0)
         g->context.limits.incidents_max = GLOBAL_INCIDENTS_MAX;
     if (g->context.limits.streams_max == 0)

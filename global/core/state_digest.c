@@ -32,13 +32,14 @@ uint64_t global_digest_alerts(const struct global *g)
         h = hash_mix(hash_mix(h, s->at.epoch), s->at.cursor);
         sum += hash_mix(hash_mix(h, s->at.live_from), s->at.live_to);
     }
-    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        uint64_t h = hash_mix(str_hash(str_from(m->stream->uuid)), m->fp);
+    for (const struct report *report = report_first(g); report != NULL;
+         report = report_next(report)) {
+        uint64_t h = hash_mix(str_hash(str_from(report->stream->uuid)), report->fp);
 
-        h = hash_mix(hash_mix(h, m->s.epoch), m->s.seq);
-        h = hash_mix(h, (uint64_t)m->s.firing | (uint64_t)m->holds_open << 1);
-        h = hash_mix(h, str_hash(m->s.suppressed));
-        sum += hash_mix(h, labels_fingerprint(m->s.labels));
+        h = hash_mix(hash_mix(h, report->s.epoch), report->s.seq);
+        h = hash_mix(h, (uint64_t)report->s.firing | (uint64_t)report->holds_open << 1);
+        h = hash_mix(h, str_hash(report->s.suppressed));
+        sum += hash_mix(h, labels_fingerprint(report->s.labels));
     }
     return sum;
 }

@@ -283,7 +283,7 @@ static void report_nodes(struct net *net, int64_t s)
 
         printf(
             "%-8s %zu alerts, %zu mirrors; refused for want of room: %lu batches, %lu journals\n",
-            name, member_count(g), mirror_count(g), rejection_count(g, REJECTED_TOO_MANY_MEMBERS),
+            name, report_count(g), mirror_count(g), rejection_count(g, REJECTED_TOO_MANY_REPORTS),
             rejection_count(g, REJECTED_TOO_MANY_MIRRORS));
         report_node(name, &net->nodes[i], (double)s);
     }
@@ -457,7 +457,7 @@ static bool read_load(int argc, char **argv, struct load *l)
     l->wide = l->incidents < 0;
     l->incidents = llabs(l->incidents);
     if (l->alerts_max <= 0)
-        l->alerts_max = max_i64(l->alerts * EDGES, GLOBAL_MEMBERS_MAX);
+        l->alerts_max = max_i64(l->alerts * EDGES, GLOBAL_REPORTS_MAX);
     return l->sites > 0 && l->sites * EDGES <= GLOBAL_STREAMS_MAX &&
            l->nodes >= (l->answer ? 2 : 1) && l->nodes < 9 && l->incidents > 0 &&
            l->incidents <= l->alerts && l->alerts <= 2000000;

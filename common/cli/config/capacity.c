@@ -29,7 +29,7 @@ static const struct quantity {
     }
     QUANTITY("alerts", alerts, 1, ALERTS_MAX),
     QUANTITY("groups", groups, 1, ALERTS_MAX),
-    QUANTITY("critical", critical, 0, CAPACITY_MEMBERS_MAX),
+    QUANTITY("critical", critical, 0, CAPACITY_REPORTS_MAX),
     QUANTITY("incidents", incidents, 0, CAPACITY_INCIDENTS_MAX),
     QUANTITY("new", begun, 0, 1e8),
     QUANTITY("silences", silences, 0, 1e6),
@@ -77,7 +77,7 @@ static void fill_defaults(const struct cli_args *a, struct capacity_load *l)
     if (cli_get(a, "groups") == NULL)
         l->groups = ceil(l->alerts / 10);
     if (cli_get(a, "critical") == NULL)
-        l->critical = fmin(ceil(l->alerts / 10), CAPACITY_MEMBERS_MAX);
+        l->critical = fmin(ceil(l->alerts / 10), CAPACITY_REPORTS_MAX);
     if (cli_get(a, "incidents") == NULL)
         l->incidents =
             fmin(ceil(l->critical * l->groups / l->alerts) * l->sites, CAPACITY_INCIDENTS_MAX);
@@ -182,14 +182,14 @@ static void warn_about_limits(const struct capacity_load *l, const struct capaci
     if (n->global.cpu > CPU_BUSY)
         cli_warn("this load is too high for a global node's single processing thread and would "
                  "delay pages; reduce the number of critical alerts");
-    if (n->members_max > CAPACITY_MEMBERS_MAX)
+    if (n->reports_max > CAPACITY_REPORTS_MAX)
         cli_warn("the number of firing alerts is too high for the default limit; start the global "
                  "nodes with --alerts.max=%.0f",
-                 n->members_max);
-    else if (l->begun > 0 && n->members > CAPACITY_EVICTION_SHARE * n->members_max)
+                 n->reports_max);
+    else if (l->begun > 0 && n->reports > CAPACITY_EVICTION_SHARE * n->reports_max)
         cli_warn("global nodes keep at most %.0f alerts, so they delete resolved alerts before the "
                  "retention period ends",
-                 n->members_max);
+                 n->reports_max);
     if (n->retention_h < l->retention_h)
         cli_warn("global nodes keep at most %.0f incidents, so they delete resolved incidents "
                  "after %.1f days instead of %.1f",
@@ -229,7 +229,7 @@ static void print_json(const struct capacity_load *l, const struct capacity_need
     JSON_OBJECT(&w, KV("bytes_hour", (uint64_t)n->link_bytes_hour),
                 KV("bytes_after_cut", (uint64_t)n->link_bytes_after_cut));
     JSON_PUT(&w, KV("spool_bytes", (uint64_t)n->spool),
-             KV("global_alerts_max", (uint64_t)n->members_max),
+             KV("global_alerts_max", (uint64_t)n->reports_max),
              KV("incident_retention_seconds", (uint64_t)llround(n->retention_h * 3600)),
              KV("messages_hour", (uint64_t)n->messages_hour));
     printf("%s\n", json_end(&w).p);

@@ -10,7 +10,7 @@
 
 #define CAPACITY_SPOOL_MAX (1024.0 * 1024 * 1024)   /* Default of spool.max_bytes. */
 #define CAPACITY_HISTORY_MAX (1024.0 * 1024 * 1024) /* Default of --history.max-bytes. */
-#define CAPACITY_MEMBERS_MAX 200000.0               /* Default of --alerts.max on a global node. */
+#define CAPACITY_REPORTS_MAX 200000.0               /* Default of --alerts.max on a global node. */
 #define CAPACITY_INCIDENTS_MAX 100000.0
 #define CAPACITY_MIRRORS_MAX 100000.0 /* Of other nodes, with the default --alerts.max. */
 /* Fill level of a global node's alert table above which it evicts resolved alerts. */
@@ -84,8 +84,8 @@ struct capacity_needs {
     /* Size of the spool in bytes, and bytes sent to each global node after the partition. */
     double spool, link_bytes_after_cut;
     /* Number of alerts that a global node would store over the full retention period. */
-    double members;
-    double members_max; /* Required --alerts.max on global nodes, but at least the default. */
+    double reports;
+    double reports_max; /* Required --alerts.max on global nodes, but at least the default. */
     /* Effective retention of resolved incidents, which CAPACITY_INCIDENTS_MAX can shorten. */
     double retention_h;
 };

@@ -105,8 +105,8 @@ struct resolved_counts {
 static struct resolved_counts count_resolved(const struct capacity_load *l,
                                              const struct capacity_needs *n, double incidents)
 {
-    double mirrors_max = CAPACITY_MIRRORS_MAX + n->members_max - CAPACITY_MEMBERS_MAX;
-    double reports = fmin(n->members, n->members_max * CAPACITY_EVICTION_SHARE),
+    double mirrors_max = CAPACITY_MIRRORS_MAX + n->reports_max - CAPACITY_REPORTS_MAX;
+    double reports = fmin(n->reports, n->reports_max * CAPACITY_EVICTION_SHARE),
            peers = l->globals - 1;
 
     return (struct resolved_counts){
@@ -167,8 +167,8 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
 
     /* Every edge reports all critical alerts of its site. Resolved alerts are kept as long as their
      * incident. */
-    n.members = (l->critical + begun * l->retention_h) * l->sites * l->edges;
-    n.members_max = fmax(ceil(firing / FIRING_SHARE), CAPACITY_MEMBERS_MAX);
+    n.reports = (l->critical + begun * l->retention_h) * l->sites * l->edges;
+    n.reports_max = fmax(ceil(firing / FIRING_SHARE), CAPACITY_REPORTS_MAX);
     incidents = fmin(l->incidents + begun * l->retention_h * each, CAPACITY_INCIDENTS_MAX);
     n.retention_h = l->retention_h;
     if (incidents == CAPACITY_INCIDENTS_MAX && begun * each > 0)

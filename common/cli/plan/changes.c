@@ -42,18 +42,18 @@ static const struct fact *find_attribute(struct subject s, struct str attribute)
     return NULL;
 }
 
-static struct json_writer *add_change(struct report *r, const struct fact *f, const char *action,
-                                      const char *text)
+static struct json_writer *add_change(struct plan_report *r, const struct fact *f,
+                                      const char *action, const char *text)
 {
-    struct json_writer *w =
-        report_add(r, PART_CHANGES, "%s%s%s%s.", kinds[f->kind].title, f->name.n > 0 ? " " : "",
-                   f->name.n > 0 ? report_quote(r, f->name) : "", text);
+    struct json_writer *w = plan_report_add(
+        r, PART_CHANGES, "%s%s%s%s.", kinds[f->kind].title, f->name.n > 0 ? " " : "",
+        f->name.n > 0 ? plan_report_quote(r, f->name) : "", text);
 
     JSON_PUT(w, KV("kind", kinds[f->kind].key), KV("name", f->name), KV("action", action));
     return w;
 }
 
-static void report_added(struct report *r, struct subject s)
+static void report_added(struct plan_report *r, struct subject s)
 {
     struct buf b CLEARED = BUF_EMPTY;
     const char *separator = " with";
@@ -62,36 +62,36 @@ static void report_added(struct report *r, struct subject s)
     for (const struct fact *f = s.v; f < s.v + s.n; f++) {
         if (f->hidden)
             continue;
-        buf_add_fmt(&b, "%s %s: %s", separator, report_quote(r, f->attribute),
-                    report_quote(r, f->value));
+        buf_add_fmt(&b, "%s %s: %s", separator, plan_report_quote(r, f->attribute),
+                    plan_report_quote(r, f->value));
         separator = ";";
     }
     (void)add_change(r, s.v, "added", b.p);
 }
 
-static void report_removed(struct report *r, struct subject s)
+static void report_removed(struct plan_report *r, struct subject s)
 {
     (void)add_change(r, s.v, "removed",
-                     arena_fmt(report_arena(r), " %s", kinds[s.v->kind].removed).p);
+                     arena_fmt(plan_report_arena(r), " %s", kinds[s.v->kind].removed).p);
 }
 
 /* One of `old` and `new` may be NULL. */
-static void report_attribute(struct report *r, const struct fact *old, const struct fact *new)
+static void report_attribute(struct plan_report *r, const struct fact *old, const struct fact *new)
 {
     const struct fact *f = new != NULL ? new : old;
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer *w;
 
-    buf_add_fmt(&b, ": %s ", report_quote(r, f->attribute));
+    buf_add_fmt(&b, ": %s ", plan_report_quote(r, f->attribute));
     if (f->hidden)
         buf_add_fmt(&b, "%s", old == NULL ? "is added" : new == NULL ? "is removed" : "changes");
     else if (old == NULL)
-        buf_add_fmt(&b, "is set to %s", report_quote(r, f->value));
+        buf_add_fmt(&b, "is set to %s", plan_report_quote(r, f->value));
     else if (new == NULL)
-        buf_add_fmt(&b, "is removed (it was %s)", report_quote(r, f->value));
+        buf_add_fmt(&b, "is removed (it was %s)", plan_report_quote(r, f->value));
     else
-        buf_add_fmt(&b, "changes from %s to %s", report_quote(r, old->value),
-                    report_quote(r, new->value));
+        buf_add_fmt(&b, "changes from %s to %s", plan_report_quote(r, old->value),
+                    plan_report_quote(r, new->value));
     w = add_change(r, f, "changed", b.p);
     json_put_str(w, "attribute", f->attribute);
     if (!f->hidden)
@@ -99,7 +99,7 @@ static void report_attribute(struct report *r, const struct fact *old, const str
                  KV("new", new != NULL ? new->value : STR_EMPTY));
 }
 
-static void compare_subjects(struct report *r, struct subject old, struct subject new)
+static void compare_subjects(struct plan_report *r, struct subject old, struct subject new)
 {
     for (const struct fact *f = new.v; f < new.v + new.n; f++) {
         const struct fact *was = find_attribute(old, f->attribute);
@@ -118,7 +118,7 @@ void compare_settings(const struct comparison *c)
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct facts old = facts_of(c->configs[SIDE_OLD], a), new = facts_of(c->configs[SIDE_NEW], a);
 
-    report_checked(c->report, PART_CHANGES);
+    plan_report_checked(c->report, PART_CHANGES);
     for (size_t i = 0, k = 0; i < old.n || k < new.n;) {
         struct subject was = subject_at(&old, i), is = subject_at(&new, k);
         int order = was.n == 0 ? 1 : is.n == 0 ? -1 : fact_cmp_subject(was.v, is.v);

@@ -168,10 +168,10 @@ static void compare_files(const struct comparison *c)
     compare_shifts(c);
     compare_gaps(c);
     compare_rotations(c);
-    if (report_has_changes(c->report))
-        (void)report_add(c->report, PART_NOTES, "Shifts and gaps were compared from %s until %s.",
-                         comparison_time(c, zone, c->from_wall_ms),
-                         comparison_time(c, zone, c->until_wall_ms));
+    if (plan_report_has_changes(c->report))
+        (void)plan_report_add(
+            c->report, PART_NOTES, "Shifts and gaps were compared from %s until %s.",
+            comparison_time(c, zone, c->from_wall_ms), comparison_time(c, zone, c->until_wall_ms));
 }
 
 static int compare_with_node(const struct cli_http *h, const struct request *q, struct comparison c,
@@ -207,12 +207,13 @@ static int compare(const struct cli_args *a, const struct request *q, struct com
 
     if (!cli_http_is_configured(a) && q->replay_ms == 0) {
         compare_files(c);
-        (void)report_add(c->report, PART_NOTES,
-                         "Open incidents, absences, overrides and silences were not checked. To "
-                         "check them, give the URL of a global node with --global.url.");
+        (void)plan_report_add(
+            c->report, PART_NOTES,
+            "Open incidents, absences, overrides and silences were not checked. To "
+            "check them, give the URL of a global node with --global.url.");
         if (editing_is_on(&c->configs[SIDE_NEW]->editing))
-            (void)report_add(c->report, PART_NOTES,
-                             "Edits were not checked either, and may override these changes.");
+            (void)plan_report_add(c->report, PART_NOTES,
+                                  "Edits were not checked either, and may override these changes.");
         return 0;
     }
     if (cli_http_connect(a, &h, err) < 0 || live_apply_edits(&h, c, err) < 0)
@@ -229,7 +230,7 @@ static int run_plan(const struct cli_args *a)
 
     if (parse_options(a, &q, &c, &err) < 0)
         return cli_fail("%s", err.text);
-    c.report = report_new();
+    c.report = plan_report_new();
     for (enum side side = 0; side < SIDES; side++)
         c.configs[side] = load(a->args[side], c.zones.arg);
     if (c.configs[SIDE_OLD] != NULL && c.configs[SIDE_NEW] != NULL && check_team_files(a, &c)) {
@@ -237,12 +238,12 @@ static int run_plan(const struct cli_args *a)
             (void)cli_fail("%s", err.text);
         } else {
             report_print(c.report, q.format, q.limit);
-            status = report_has_changes(c.report) ? EXIT_CHANGES : 0;
+            status = plan_report_has_changes(c.report) ? EXIT_CHANGES : 0;
         }
     }
     global_config_unref(c.configs[SIDE_OLD]);
     global_config_unref(c.configs[SIDE_NEW]);
-    report_free(c.report);
+    plan_report_free(c.report);
     return status;
 }
 

@@ -36,7 +36,7 @@ static int read_edits(const struct cli_http *h, struct edit_list *ret, struct er
 
 static void report_edit(const struct comparison *c, const struct applied_edit *e)
 {
-    struct arena *a = report_arena(c->report);
+    struct arena *a = plan_report_arena(c->report);
     struct str key = edit_key_text(e->edit.key, a);
     struct str text = edit_describe_conflict(c->configs[SIDE_NEW], e, a);
     bool was_dormant = config_find_edit(c->configs[SIDE_OLD], e->edit.key)->state == EDIT_DORMANT;
@@ -48,9 +48,10 @@ static void report_edit(const struct comparison *c, const struct applied_edit *e
                          edit_key_phrase(e->edit.key, a).p, e->edit.author.p);
     if (text.n == 0)
         return;
-    JSON_PUT(report_add(c->report, PART_EDITS, "%s To remove the edit, run: %s",
-                        report_quote(c->report, text),
-                        report_quote(c->report, arena_fmt(a, "tocsinctl edit reset %s", key.p))),
+    JSON_PUT(plan_report_add(
+                 c->report, PART_EDITS, "%s To remove the edit, run: %s",
+                 plan_report_quote(c->report, text),
+                 plan_report_quote(c->report, arena_fmt(a, "tocsinctl edit reset %s", key.p))),
              KV("setting", key), KV("author", e->edit.author),
              KV("state", edit_state_name(e->state)), kv_bool("file_changed", e->file_changed));
 }
@@ -70,7 +71,7 @@ int live_apply_edits(const struct cli_http *h, struct comparison *c, struct err 
         c->configs[side] = config_with_edits(files, edits, &c->zones);
         global_config_unref(files);
     }
-    report_checked(c->report, PART_EDITS);
+    plan_report_checked(c->report, PART_EDITS);
     for (size_t i = 0; i < c->configs[SIDE_NEW]->edits_n; i++)
         report_edit(c, &c->configs[SIDE_NEW]->edits[i]);
     return 0;

@@ -79,8 +79,8 @@ int live_compare_absences(const struct cli_http *h, const struct comparison *c, 
     if (response.status != 200 && response.status != 404 && response.status != 405)
         return err_set(err, -EIO, "cannot read the absences: %s", cli_response_error(&response));
     if (response.status != 200 || am_list_of(response.json, "absences") == NULL) {
-        (void)report_add(c->report, PART_NOTES,
-                         "Absences were not checked, because the node runs an older release.");
+        (void)plan_report_add(c->report, PART_NOTES,
+                              "Absences were not checked, because the node runs an older release.");
         return 0;
     }
     JSON_EACH (am_list_of(response.json, "absences"), it) {
@@ -137,7 +137,7 @@ static int compare_incident(const struct cli_http *h, const struct comparison *c
 {
     struct str id = STR_EMPTY, title = STR_EMPTY, team = STR_EMPTY, state = STR_EMPTY;
     struct cli_response response CLEARED_RESPONSE;
-    struct report *r = c->report;
+    struct plan_report *r = c->report;
     const struct team *owner;
     uint64_t left_out = 0;
 
@@ -151,9 +151,10 @@ static int compare_incident(const struct cli_http *h, const struct comparison *c
         return 0;
     *unchecked += owner == NULL || left_out > 0;
     if (owner != NULL)
-        JSON_PUT(report_add(r, PART_INCIDENTS, "%s\t%s\t%s\t%s", report_quote(r, str_sub(id, 0, 8)),
-                            report_quote(r, title), report_quote(r, team),
-                            report_quote(r, owner->name)),
+        JSON_PUT(plan_report_add(r, PART_INCIDENTS, "%s\t%s\t%s\t%s",
+                                 plan_report_quote(r, str_sub(id, 0, 8)),
+                                 plan_report_quote(r, title), plan_report_quote(r, team),
+                                 plan_report_quote(r, owner->name)),
                  KV("id", id), KV("title", title), KV("old", team), KV("new", owner->name));
     return 0;
 }
@@ -163,7 +164,7 @@ int live_compare_incidents(const struct cli_http *h, const struct comparison *c,
     uint64_t matching = 0, unchecked;
     struct json_object *list;
 
-    report_checked(c->report, PART_INCIDENTS);
+    plan_report_checked(c->report, PART_INCIDENTS);
     if (c->configs[SIDE_OLD]->ownership_hash == c->configs[SIDE_NEW]->ownership_hash)
         return 0;
 
@@ -179,10 +180,11 @@ int live_compare_incidents(const struct cli_http *h, const struct comparison *c,
             return err_wrap(err, "cannot read an open incident");
     }
     if (unchecked > 0)
-        (void)report_add(c->report, PART_NOTES,
-                         "The node did not list all alerts of %lu open incident%s, so the list of "
-                         "owner changes may be inaccurate.",
-                         unchecked, unchecked == 1 ? "" : "s");
+        (void)plan_report_add(
+            c->report, PART_NOTES,
+            "The node did not list all alerts of %lu open incident%s, so the list of "
+            "owner changes may be inaccurate.",
+            unchecked, unchecked == 1 ? "" : "s");
     return 0;
 }
 
@@ -264,21 +266,21 @@ static void report_silence(const struct comparison *c, const struct silence *s, 
 {
     const struct global_config *new = c->configs[SIDE_NEW];
     struct buf names CLEARED = BUF_EMPTY;
-    struct report *r = c->report;
+    struct plan_report *r = c->report;
     struct json_writer *w;
 
     for (size_t i = 0; i < new->teams_n; i++) {
         if (lost[i])
             buf_add_fmt(&names, "%s%s", names.n > 0 ? ", " : "",
-                        report_quote(r, new->teams[i].name));
+                        plan_report_quote(r, new->teams[i].name));
     }
     if (names.n == 0)
         return;
-    w = report_add(r, PART_SILENCES,
-                   "Silence %s by %s for %s stops suppressing any alerts that belong to these "
-                   "teams: %s.",
-                   report_quote(r, s->id), report_quote(r, s->created_by),
-                   report_quote(r, matchers), names.p);
+    w = plan_report_add(r, PART_SILENCES,
+                        "Silence %s by %s for %s stops suppressing any alerts that belong to these "
+                        "teams: %s.",
+                        plan_report_quote(r, s->id), plan_report_quote(r, s->created_by),
+                        plan_report_quote(r, matchers), names.p);
     JSON_PUT(w, KV("id", s->id), KV("created_by", s->created_by), KV("matchers", matchers));
     json_key_array(w, "teams");
     for (size_t i = 0; i < new->teams_n; i++) {
@@ -325,7 +327,7 @@ int live_compare_silences(const struct cli_http *h, const struct comparison *c, 
     struct json_object *list;
     struct scopes scopes;
 
-    report_checked(c->report, PART_SILENCES);
+    plan_report_checked(c->report, PART_SILENCES);
     for (enum side side = 0; side < SIDES; side++) {
         const struct global_config *config = c->configs[side];
 

@@ -13,7 +13,7 @@ static void print_text_list(const struct str_list *p, size_t n)
 
     for (size_t i = 0; i < n; i++) {
         buf_reset(&b);
-        report_add_plain(&b, p->v[i]);
+        plan_report_add_plain(&b, p->v[i]);
         fputs("- ", stdout);
         if (width > 0)
             terminal_print_wrapped(stdout, buf_str(&b), 2, 2, width);
@@ -27,11 +27,11 @@ static void print_text_table(enum report_part part, const struct str_list *p, si
     struct buf b CLEARED = BUF_EMPTY;
     struct table t;
 
-    table_init(&t, report_part_format(part)->columns, report_columns_n(part));
+    table_init(&t, plan_report_part_format(part)->columns, plan_report_columns_n(part));
     for (size_t i = 0; i < n; i++) {
         for (struct str rest = p->v[i], cell; str_split(&rest, '\t', &cell);) {
             buf_reset(&b);
-            report_add_plain(&b, cell);
+            plan_report_add_plain(&b, cell);
             table_add(&t, buf_str(&b));
         }
     }
@@ -61,10 +61,10 @@ static void print_markdown_row(struct str row, bool in_table)
 
 static void print_markdown(enum report_part part, const struct str_list *p, size_t n)
 {
-    size_t columns = report_columns_n(part);
+    size_t columns = plan_report_columns_n(part);
 
     for (size_t i = 0; i < columns; i++)
-        printf("| %s %s", report_part_format(part)->columns[i], i + 1 == columns ? "|\n" : "");
+        printf("| %s %s", plan_report_part_format(part)->columns[i], i + 1 == columns ? "|\n" : "");
     for (size_t i = 0; i < columns; i++)
         printf("|---%s", i + 1 == columns ? "|\n" : "");
     for (size_t i = 0; i < n; i++)
@@ -78,12 +78,12 @@ static void print_part(enum report_part part, const struct str_list *p, bool mar
     size_t n = p->n < limit || part == PART_NOTES ? p->n : limit;
 
     if (markdown) {
-        printf("\n### %s\n\n", report_part_format(part)->title);
+        printf("\n### %s\n\n", plan_report_part_format(part)->title);
         print_markdown(part, p, n);
     } else {
-        printf("\n%s%s%s\n", cli_color(CLI_BOLD), report_part_format(part)->title,
+        printf("\n%s%s%s\n", cli_color(CLI_BOLD), plan_report_part_format(part)->title,
                cli_color(CLI_PLAIN));
-        if (report_columns_n(part) > 0)
+        if (plan_report_columns_n(part) > 0)
             print_text_table(part, p, n);
         else
             print_text_list(p, n);
@@ -93,15 +93,15 @@ static void print_part(enum report_part part, const struct str_list *p, bool mar
                p->n - n);
 }
 
-static void print_json(const struct report *r)
+static void print_json(const struct plan_report *r)
 {
-    printf("{\"v\":1,\"changed\":%s", report_has_changes(r) ? "true" : "false");
+    printf("{\"v\":1,\"changed\":%s", plan_report_has_changes(r) ? "true" : "false");
     for (enum report_part part = 0; part < REPORT_PARTS; part++)
-        printf(",\"%s\":%s", report_part_format(part)->key, report_part_json(r, part).p);
+        printf(",\"%s\":%s", plan_report_part_format(part)->key, plan_report_part_json(r, part).p);
     puts("}");
 }
 
-void report_print(const struct report *r, enum report_format format, size_t limit)
+void report_print(const struct plan_report *r, enum report_format format, size_t limit)
 {
     const char *bold = format == REPORT_MARKDOWN ? "**" : "";
 
@@ -110,9 +110,10 @@ void report_print(const struct report *r, enum report_format format, size_t limi
         return;
     }
     printf("%s%s%s\n", bold,
-           report_has_changes(r) ? "This change affects paging." : "No changes to paging.", bold);
+           plan_report_has_changes(r) ? "This change affects paging." : "No changes to paging.",
+           bold);
     for (enum report_part part = 0; part < REPORT_PARTS; part++) {
-        struct str_list rows = report_part_rows(r, part);
+        struct str_list rows = plan_report_part_rows(r, part);
 
         if (rows.n > 0)
             print_part(part, &rows, format == REPORT_MARKDOWN, limit);

@@ -6,4 +6,4 @@
 enum report_format { REPORT_TEXT, REPORT_MARKDOWN, REPORT_JSON };
 
 /* Prints to stdout. Text and Markdown show at most `limit` rows of each part. */
-void report_print(const struct report *r, enum report_format format, size_t limit);
+void report_print(const struct plan_report *r, enum report_format format, size_t limit);

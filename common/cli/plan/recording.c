@@ -90,17 +90,17 @@ static struct recorded_alert *add_alert_event(struct recording *r, const struct 
 
     if (index == r->alerts.n)
         *VEC_PUSH(&r->alerts) = (struct recorded_alert){.fp = e->fp};
-    add_event(r, e, kind, str_sub(cause, 0, MEMBER_REASON_MAX))->alert = index;
+    add_event(r, e, kind, str_sub(cause, 0, REPORT_REASON_MAX))->alert = index;
     return &r->alerts.v[index];
 }
 
 static bool are_within_limits(struct labels labels)
 {
     LABELS_EACH (&labels, it) {
-        if (it->name.n > MEMBER_NAME_MAX || it->value.n > MEMBER_LABEL_MAX)
+        if (it->name.n > REPORT_NAME_MAX || it->value.n > REPORT_LABEL_MAX)
             return false;
     }
-    return labels.n <= MEMBER_LABELS_MAX + 1; /* The node adds the `site` label. */
+    return labels.n <= REPORT_LABELS_MAX + 1; /* The node adds the `site` label. */
 }
 
 static void add_firing(struct recording *r, const struct entry *e, const struct json_view *labels,

@@ -101,9 +101,9 @@ static int check_start(const struct cli_http *h, const struct replay *replay,
         first_ms = clamp_i64(recording->events.v[recording->events.n - 1].wall_ms,
                              replay->from_wall_ms, first_ms);
     if (rc == 0 && am_length(lines) == 0)
-        JSON_PUT(report_add(c->report, PART_HISTORY_GAPS,
-                            "The node's history has no alerts from before %s.",
-                            comparison_time(c, c->configs[SIDE_NEW]->time_zone, first_ms)),
+        JSON_PUT(plan_report_add(c->report, PART_HISTORY_GAPS,
+                                 "The node's history has no alerts from before %s.",
+                                 comparison_time(c, c->configs[SIDE_NEW]->time_zone, first_ms)),
                  KV("kind", "history_starts"), KV_TIME("at", first_ms));
     return rc;
 }
@@ -111,7 +111,7 @@ static int check_start(const struct cli_http *h, const struct replay *replay,
 static void read_peer(const struct cli_http *h, const struct replay *replay,
                       struct recording *recording, struct str name, struct str url)
 {
-    struct report *r = replay->comparison->report;
+    struct plan_report *r = replay->comparison->report;
     struct cli_http peer = *h;
     struct err err;
     int rc = cli_http_set_url(&peer, url, &err);
@@ -120,11 +120,12 @@ static void read_peer(const struct cli_http *h, const struct replay *replay,
         rc = err_set(&err, -EPERM, "its URL does not use HTTPS");
     if (rc == 0 && read_node(&peer, replay, recording, false, &err) == 0)
         return;
-    JSON_PUT(report_add(r, PART_HISTORY_GAPS,
+    JSON_PUT(
+        plan_report_add(r, PART_HISTORY_GAPS,
                         "The history of node %s could not be read (%s), so the acknowledgements "
                         "and pages of that node are missing.",
-                        report_quote(r, name), report_quote(r, str_from(err.text))),
-             KV("kind", "node_unavailable"), KV("node", name));
+                        plan_report_quote(r, name), plan_report_quote(r, str_from(err.text))),
+        KV("kind", "node_unavailable"), KV("node", name));
 }
 
 /* Reads the actions and pages of the other global nodes. */

@@ -85,16 +85,17 @@ static int cmp_tally(const void *pa, const void *pb)
     return a->kind != b->kind ? (int)a->kind - (int)b->kind : str_cmp(a->name, b->name);
 }
 
-static void report_tally(struct report *r, const struct tally *t)
+static void report_tally(struct plan_report *r, const struct tally *t)
 {
     static const char *const keys[] = {
         [TALLY_USER] = "user", [TALLY_RECEIVER] = "receiver", [TALLY_TEAM] = "team"};
     const struct page_count *old = &t->replayed[SIDE_OLD], *new = &t->replayed[SIDE_NEW];
 
-    JSON_PUT(report_add(r, t->kind == TALLY_TEAM ? PART_REPLAY_TEAMS : PART_REPLAY_PEOPLE,
-                        "%s%s\t%lu\t%lu\t%lu\t%lu\t%lu",
-                        t->kind == TALLY_RECEIVER ? "receiver " : "", report_quote(r, t->name),
-                        t->recorded, old->pages, new->pages, old->wake_ups, new->wake_ups),
+    JSON_PUT(plan_report_add(r, t->kind == TALLY_TEAM ? PART_REPLAY_TEAMS : PART_REPLAY_PEOPLE,
+                             "%s%s\t%lu\t%lu\t%lu\t%lu\t%lu",
+                             t->kind == TALLY_RECEIVER ? "receiver " : "",
+                             plan_report_quote(r, t->name), t->recorded, old->pages, new->pages,
+                             old->wake_ups, new->wake_ups),
              KV(keys[t->kind], t->name), KV("recorded_pages", t->recorded),
              KV("old_pages", old->pages), KV("new_pages", new->pages),
              KV("old_wake_ups", old->wake_ups), KV("new_wake_ups", new->wake_ups));
@@ -119,13 +120,13 @@ static void report_page(const struct comparison *c, enum side side, const struct
 {
     const char *name = side == SIDE_OLD ? "old" : "new";
     struct str user = p->user != NULL ? p->user->user.name : STR_EMPTY;
-    struct report *r = c->report;
+    struct plan_report *r = c->report;
 
-    JSON_PUT(report_add(r, PART_REPLAY_PAGES, "%s\t%s\t%s\t%s\t%s\t%s\t%u", name,
-                        comparison_time(c, c->configs[SIDE_NEW]->time_zone, p->wall_ms),
-                        report_quote(r, p->title), report_quote(r, p->team->name),
-                        user.n > 0 ? report_quote(r, user) : "-",
-                        report_quote(r, p->receiver->name), p->step),
+    JSON_PUT(plan_report_add(r, PART_REPLAY_PAGES, "%s\t%s\t%s\t%s\t%s\t%s\t%u", name,
+                             comparison_time(c, c->configs[SIDE_NEW]->time_zone, p->wall_ms),
+                             plan_report_quote(r, p->title), plan_report_quote(r, p->team->name),
+                             user.n > 0 ? plan_report_quote(r, user) : "-",
+                             plan_report_quote(r, p->receiver->name), p->step),
              KV("configuration", name), KV_TIME("at", p->wall_ms), KV("title", p->title),
              KV("team", p->team->name), KV("user", user), KV("receiver", p->receiver->name),
              KV("step", p->step), KV("reason", p->reason));
@@ -146,16 +147,16 @@ static uint64_t recipients_hash(const struct global_config *c, const struct repl
     return sum;
 }
 
-static const char *recipients_text(struct report *r, const struct global_config *c,
+static const char *recipients_text(struct plan_report *r, const struct global_config *c,
                                    const struct replayed_incident *i)
 {
     struct buf b = BUF_EMPTY;
 
     VEC_EACH (&i->recipients, const uint32_t, recipient)
         buf_add_fmt(&b, "%s%s%s", b.n > 0 ? ", " : "", *recipient < c->users_n ? "" : "receiver ",
-                    report_quote(r, replay_recipient_name(c, *recipient)));
-    buf_add_fmt(&b, "%s (team %s)", b.n == 0 ? "no one" : "", report_quote(r, i->team->name));
-    return buf_take(&b, report_arena(r)).p;
+                    plan_report_quote(r, replay_recipient_name(c, *recipient)));
+    buf_add_fmt(&b, "%s (team %s)", b.n == 0 ? "no one" : "", plan_report_quote(r, i->team->name));
+    return buf_take(&b, plan_report_arena(r)).p;
 }
 
 static void put_recipients(struct json_writer *w, const char *key, const struct global_config *c,
@@ -180,13 +181,13 @@ static void report_incident(const struct replay *replay, const struct event *e,
 {
     const struct recorded_alert *alert = &replay->recording->alerts.v[e->alert];
     const struct comparison *c = replay->comparison;
-    struct report *r = c->report;
-    struct json_writer *w =
-        report_add(r, PART_REPLAY_INCIDENTS, "%s\t%s in %s\t%s\t%s",
-                   comparison_time(c, c->configs[SIDE_NEW]->time_zone, e->wall_ms),
-                   report_quote(r, labels_get(alert->labels, STR("alertname"))),
-                   report_quote(r, alert->site), recipients_text(r, c->configs[SIDE_OLD], old),
-                   recipients_text(r, c->configs[SIDE_NEW], new));
+    struct plan_report *r = c->report;
+    struct json_writer *w = plan_report_add(
+        r, PART_REPLAY_INCIDENTS, "%s\t%s in %s\t%s\t%s",
+        comparison_time(c, c->configs[SIDE_NEW]->time_zone, e->wall_ms),
+        plan_report_quote(r, labels_get(alert->labels, STR("alertname"))),
+        plan_report_quote(r, alert->site), recipients_text(r, c->configs[SIDE_OLD], old),
+        recipients_text(r, c->configs[SIDE_NEW], new));
 
     JSON_PUT(w, KV_TIME("at", e->wall_ms));
     labels_put_json(w, "labels", alert->labels);
@@ -233,89 +234,95 @@ static const char *time_text(const struct replay *replay, int64_t wall_ms)
 
 static void report_gap(const struct replay *replay, const struct event *e)
 {
-    struct report *r = replay->comparison->report;
+    struct plan_report *r = replay->comparison->report;
     const char *kind;
     struct json_writer *w;
 
     if (e->kind == EVENT_NODE_STARTED) {
         kind = "node_started";
-        w = report_add(r, PART_HISTORY_GAPS,
-                       "The node started on %s. Alerts that changed while it was down are replayed "
-                       "late or are missing.",
-                       time_text(replay, e->wall_ms));
+        w = plan_report_add(
+            r, PART_HISTORY_GAPS,
+            "The node started on %s. Alerts that changed while it was down are replayed "
+            "late or are missing.",
+            time_text(replay, e->wall_ms));
     } else if (e->kind == EVENT_SITE_UNREACHABLE) {
         kind = "site_unreachable";
-        w = report_add(r, PART_HISTORY_GAPS,
-                       "Site %s became unreachable on %s. Its alerts are replayed from when it "
-                       "reconnected, and without its standby pages.",
-                       report_quote(r, replay->recording->names.v[e->name]),
-                       time_text(replay, e->wall_ms));
+        w = plan_report_add(
+            r, PART_HISTORY_GAPS,
+            "Site %s became unreachable on %s. Its alerts are replayed from when it "
+            "reconnected, and without its standby pages.",
+            plan_report_quote(r, replay->recording->names.v[e->name]),
+            time_text(replay, e->wall_ms));
     } else {
         kind = "entries_dropped";
-        w = report_add(r, PART_HISTORY_GAPS, "A node could not write its history from %s until %s.",
-                       time_text(replay, e->wall_ms), time_text(replay, e->until_wall_ms));
+        w = plan_report_add(r, PART_HISTORY_GAPS,
+                            "A node could not write its history from %s until %s.",
+                            time_text(replay, e->wall_ms), time_text(replay, e->until_wall_ms));
     }
     JSON_PUT(w, KV("kind", kind), KV_TIME("at", e->wall_ms));
 }
 
-static void report_count(struct report *r, enum report_part part, const char *kind,
-                         const char *text, size_t n)
+static void add_count(struct plan_report *r, enum report_part part, const char *kind,
+                      const char *text, size_t n)
 {
     if (n > 0)
-        JSON_PUT(report_add(r, part, "%s: %zu.", text, n), KV("kind", kind), KV("count", n));
+        JSON_PUT(plan_report_add(r, part, "%s: %zu.", text, n), KV("kind", kind), KV("count", n));
 }
 
 static void report_limitations(const struct replay *replay, const struct replay_result *result)
 {
     size_t counts[EVENT_ENTRIES_DROPPED + 1] = {0};
-    struct report *r = replay->comparison->report;
+    struct plan_report *r = replay->comparison->report;
 
-    report_count(r, PART_HISTORY_GAPS, "started_earlier",
-                 "Alerts that were not replayed because they started firing before the period or "
-                 "during a gap",
-                 result->ended_without_start);
-    report_count(r, PART_HISTORY_GAPS, "unreadable", "History entries that could not be read",
-                 replay->recording->unreadable);
+    add_count(r, PART_HISTORY_GAPS, "started_earlier",
+              "Alerts that were not replayed because they started firing before the period or "
+              "during a gap",
+              result->ended_without_start);
+    add_count(r, PART_HISTORY_GAPS, "unreadable", "History entries that could not be read",
+              replay->recording->unreadable);
     VEC_EACH (&replay->recording->events, const struct event, e) {
         counts[e->kind]++;
         if (e->kind == EVENT_NODE_STARTED || e->kind == EVENT_SITE_UNREACHABLE ||
             e->kind == EVENT_ENTRIES_DROPPED)
             report_gap(replay, e);
     }
-    JSON_PUT(report_add(r, PART_NOTES, "The replay covers %zu alert%s from %s until %s.",
-                        counts[EVENT_FIRES], counts[EVENT_FIRES] == 1 ? "" : "s",
-                        time_text(replay, replay->from_wall_ms),
-                        time_text(replay, replay->until_wall_ms)),
+    JSON_PUT(plan_report_add(r, PART_NOTES, "The replay covers %zu alert%s from %s until %s.",
+                             counts[EVENT_FIRES], counts[EVENT_FIRES] == 1 ? "" : "s",
+                             time_text(replay, replay->from_wall_ms),
+                             time_text(replay, replay->until_wall_ms)),
              KV("kind", "replay"), KV("count", counts[EVENT_FIRES]));
-    (void)report_add(r, PART_NOTES,
-                     "The replay assumes that each incident is acknowledged when it really was, "
-                     "even if someone else is paged. An incident that no one acknowledged "
-                     "escalates until its alerts resolve.");
-    (void)report_add(r, PART_NOTES,
-                     "The replay assumes that every page is delivered, and that the edges suppress "
-                     "the same alerts as they really did.");
-    (void)report_add(r, PART_NOTES,
-                     "A wake-up is a high-urgency page, other than email or chat, between %02d:00 "
-                     "and %02d:00 in the user's time zone. Further pages in the next hour "
-                     "do not count again.",
-                     NIGHT_FROM_H, NIGHT_UNTIL_H);
-    report_count(r, PART_NOTES, "alarms", "Alarms and manual incidents that were not replayed",
-                 counts[EVENT_ALARM]);
-    report_count(r, PART_NOTES, "actions",
-                 "Manual escalations, reassignments and added responders that were not replayed",
-                 counts[EVENT_OTHER_ACTION]);
+    (void)plan_report_add(
+        r, PART_NOTES,
+        "The replay assumes that each incident is acknowledged when it really was, "
+        "even if someone else is paged. An incident that no one acknowledged "
+        "escalates until its alerts resolve.");
+    (void)plan_report_add(
+        r, PART_NOTES,
+        "The replay assumes that every page is delivered, and that the edges suppress "
+        "the same alerts as they really did.");
+    (void)plan_report_add(
+        r, PART_NOTES,
+        "A wake-up is a high-urgency page, other than email or chat, between %02d:00 "
+        "and %02d:00 in the user's time zone. Further pages in the next hour "
+        "do not count again.",
+        NIGHT_FROM_H, NIGHT_UNTIL_H);
+    add_count(r, PART_NOTES, "alarms", "Alarms and manual incidents that were not replayed",
+              counts[EVENT_ALARM]);
+    add_count(r, PART_NOTES, "actions",
+              "Manual escalations, reassignments and added responders that were not replayed",
+              counts[EVENT_OTHER_ACTION]);
 }
 
 void replay_report(const struct replay *replay, const struct replay_result results[SIDES])
 {
-    struct report *r = replay->comparison->report;
+    struct plan_report *r = replay->comparison->report;
 
-    report_checked(r, PART_REPLAY_PEOPLE);
-    report_checked(r, PART_REPLAY_TEAMS);
-    report_checked(r, PART_REPLAY_INCIDENTS);
-    report_checked(r, PART_HISTORY_GAPS);
+    plan_report_checked(r, PART_REPLAY_PEOPLE);
+    plan_report_checked(r, PART_REPLAY_TEAMS);
+    plan_report_checked(r, PART_REPLAY_INCIDENTS);
+    plan_report_checked(r, PART_HISTORY_GAPS);
     if (replay->list_pages)
-        report_checked(r, PART_REPLAY_PAGES);
+        plan_report_checked(r, PART_REPLAY_PAGES);
     for (enum side side = 0; side < SIDES; side++) {
         VEC_EACH (&results[side].pages, const struct replayed_page, page)
             report_page(replay->comparison, side, page);

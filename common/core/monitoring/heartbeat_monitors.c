@@ -433,16 +433,16 @@ bool monitors_encode_report(struct monitors *m, struct str site, struct now now,
     return any;
 }
 
-struct report {
+struct monitor_report {
     struct str name;
     uint64_t ago_ms;
 };
 
-static void read_report(struct pb_reader r, struct report *ret)
+static void read_report(struct pb_reader r, struct monitor_report *ret)
 {
     struct pb_field f;
 
-    *ret = (struct report){.name = STR_EMPTY};
+    *ret = (struct monitor_report){.name = STR_EMPTY};
     while (pb_next(&r, &f)) {
         if (f.number == MONITOR_NAME)
             (void)pb_get_text(&r, &f, &ret->name);
@@ -461,7 +461,7 @@ int monitors_merge_report(struct monitors *m, struct str site, struct str data, 
 
     while (pb_next(&r, &f)) { /* the site field precedes the monitors */
         struct monitor *monitor;
-        struct report report;
+        struct monitor_report report;
 
         if (f.number == REPORT_SITE)
             (void)pb_get_text(&r, &f, &sender_site);

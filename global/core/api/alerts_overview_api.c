@@ -29,38 +29,40 @@ static uint64_t version(void *arg)
 
 static void *begin(void *arg, const struct overview_query *q UNUSED)
 {
-    struct member_cursor *c = xcalloc(1, sizeof(*c));
+    struct report_cursor *c = xcalloc(1, sizeof(*c));
 
-    member_cursor_init(arg, c);
+    report_cursor_init(arg, c);
     return c;
 }
 
 static void end(void *arg, void *walk)
 {
-    member_cursor_clear(arg, walk);
+    report_cursor_clear(arg, walk);
     free(walk);
 }
 
 /* ---- Counting alerts ---- */
 
-static const struct team *team_of(const struct global *g, const struct member *m)
+static const struct team *team_of(const struct global *g, const struct report *report)
 {
-    return m->incident != NULL ? m->incident->team : team_owner(node_config(g), m->s.labels);
+    return report->incident != NULL ? report->incident->team
+                                    : team_owner(node_config(g), report->s.labels);
 }
 
 static bool matches_query(const struct global *g, const struct overview_query *q,
-                          const struct member *m)
+                          const struct report *report)
 {
     const struct api_filter *f = &q->filter;
-    struct str cause = member_edge_cause(m);
+    struct str cause = report_edge_cause(report);
 
-    return m->holds_open && (!q->one || m->fp == q->fp) && (f->active || member_suppressed(m)) &&
-           (f->silenced || !(m->silenced || str_starts(cause, STR("silence:")))) &&
+    return report->holds_open && (!q->one || report->fp == q->fp) &&
+           (f->active || report_suppressed(report)) &&
+           (f->silenced || !(report->silenced || str_starts(cause, STR("silence:")))) &&
            (f->inhibited || !str_starts(cause, STR("inhibited:"))) &&
            (f->muted || !str_starts(cause, STR("muted:"))) &&
-           api_filter_labels(&f->labels, m->s.labels) &&
-           (f->receiver == NULL || regex_match(f->receiver, team_of(g, m)->name)) &&
-           !member_is_duplicate(m, NULL);
+           api_filter_labels(&f->labels, report->s.labels) &&
+           (f->receiver == NULL || regex_match(f->receiver, team_of(g, report)->name)) &&
+           !report_is_duplicate(report, NULL);
 }
 
 static uint64_t stream_hash(const struct stream *s)
@@ -68,44 +70,44 @@ static uint64_t stream_hash(const struct stream *s)
     return xxh64(s->uuid, strlen(s->uuid), 0);
 }
 
-static struct str instance_of(const void *member)
+static struct str instance_of(const void *report)
 {
-    return labels_get(((const struct member *)member)->s.labels, STR("instance"));
+    return labels_get(((const struct report *)report)->s.labels, STR("instance"));
 }
 
-static void count_member(struct overview_tally *t, const struct overview_query *q,
-                         const struct member *m)
+static void count_report(struct overview_tally *t, const struct overview_query *q,
+                         const struct report *report)
 {
-    struct overview_item item = {.ref = {{m->fp, stream_hash(m->stream)}},
+    struct overview_item item = {.ref = {{report->fp, stream_hash(report->stream)}},
                                  .severity =
-                                     overview_rank(labels_get(m->s.labels, STR("severity"))),
-                                 .starts_wall_ms = m->s.starts_wall_ms,
-                                 .active = !member_suppressed(m),
+                                     overview_rank(labels_get(report->s.labels, STR("severity"))),
+                                 .starts_wall_ms = report->s.starts_wall_ms,
+                                 .active = !report_suppressed(report),
                                  .word = instance_of,
-                                 .of = m};
+                                 .of = report};
 
     t->alerts++;
     t->active += item.active;
     if (q->is_completion)
-        overview_count_texts(t, q, m->s.labels);
+        overview_count_texts(t, q, report->s.labels);
     else
-        overview_count_by(t, q, m->s.labels, &item);
+        overview_count_by(t, q, report->s.labels, &item);
 }
 
 static bool count_slice(void *arg, void *walk, const struct overview_query *q,
                         struct overview_tally *t, struct now now UNUSED, size_t *cost)
 {
-    struct member_cursor *c = walk;
+    struct report_cursor *c = walk;
     size_t until = *cost + API_SLICE_COST_MAX;
 
     while (c->next != NULL && *cost < until) {
-        const struct member *m = c->next;
+        const struct report *report = c->next;
 
-        c->next = member_next(m);
+        c->next = report_next(report);
         *cost += OVERVIEW_COST_SEEN;
-        if (!matches_query(arg, q, m))
+        if (!matches_query(arg, q, report))
             continue;
-        count_member(t, q, m);
+        count_report(t, q, report);
         *cost += OVERVIEW_COST_COUNTED;
     }
     return c->next == NULL;
@@ -113,13 +115,13 @@ static bool count_slice(void *arg, void *walk, const struct overview_query *q,
 
 /* ---- Writing the response ---- */
 
-/* Returns the member that `ref` refers to, or NULL. The alert may have resolved since it was
+/* Returns the report that `ref` refers to, or NULL. The alert may have resolved since it was
  * counted, and its stream may have been removed. */
-static const struct member *find_member(const struct global *g, struct overview_ref ref)
+static const struct report *find_report(const struct global *g, struct overview_ref ref)
 {
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (stream_hash(s) == ref.v[1])
-            return member_find(s, ref.v[0]);
+            return report_find(s, ref.v[0]);
     }
     return NULL;
 }
@@ -127,20 +129,21 @@ static const struct member *find_member(const struct global *g, struct overview_
 static bool open_group(void *arg, const struct overview_query *q, const struct overview_group *g,
                        struct json_writer *w)
 {
-    const struct member *m = find_member(arg, g->best.ref);
+    const struct report *report = find_report(arg, g->best.ref);
 
-    if (m != NULL)
-        overview_open_by(w, q, m->s.labels);
-    return m != NULL;
+    if (report != NULL)
+        overview_open_by(w, q, report->s.labels);
+    return report != NULL;
 }
 
-static void put_silences(struct json_writer *w, const struct global *g, const struct member *m)
+static void put_silences(struct json_writer *w, const struct global *g, const struct report *report)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
-    size_t n = m->silenced ? global_silences_match(g, m->s.labels,
-                                                   incident_assigned_team(g, m->incident), a, &v)
-                           : 0;
+    size_t n = report->silenced
+                   ? global_silences_match(g, report->s.labels,
+                                           incident_assigned_team(g, report->incident), a, &v)
+                   : 0;
 
     json_key_array(w, "silenced_by");
     for (size_t i = 0; i < n; i++)
@@ -152,19 +155,19 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
                         struct json_writer *w)
 {
     const struct global *g = arg;
-    const struct member *m = find_member(g, ref);
+    const struct report *report = find_report(g, ref);
 
-    if (m == NULL || !m->holds_open)
+    if (report == NULL || !report->holds_open)
         return false;
     json_open_object(w);
-    JSON_PUT(w, KV_HEX("fingerprint", m->fp));
-    json_put_time(w, "starts_at", m->s.starts_wall_ms);
-    labels_put_json(w, "labels", m->s.labels);
-    overview_put_annotations(w, m->s.annotations);
-    json_put_nonempty(w, "generator_url", m->s.generator_url);
-    json_put_str(w, "team", team_of(g, m)->name);
-    put_silences(w, g, m);
-    json_put_str(w, "suppressed", member_edge_cause(m));
+    JSON_PUT(w, KV_HEX("fingerprint", report->fp));
+    json_put_time(w, "starts_at", report->s.starts_wall_ms);
+    labels_put_json(w, "labels", report->s.labels);
+    overview_put_annotations(w, report->s.annotations);
+    json_put_nonempty(w, "generator_url", report->s.generator_url);
+    json_put_str(w, "team", team_of(g, report)->name);
+    put_silences(w, g, report);
+    json_put_str(w, "suppressed", report_edge_cause(report));
     json_close_object(w);
     return true;
 }

@@ -11,7 +11,7 @@
 #include "global/core/sites/reported_alerts.h"
 
 #define SLICE_BYTES KIB(192)
-#define SLICE_MEMBERS_MAX 2000 /* Maximum number of members examined for one slice. */
+#define SLICE_REPORTS_MAX 2000 /* Maximum number of reports examined for one slice. */
 #define LISTINGS_MAX 16 /* Maximum number of concurrent listings. Further requests get a 503. */
 
 /* The state of a GET /api/v2/alerts response that is being written in slices. */
@@ -19,7 +19,7 @@ struct listing {
     uint64_t request_id;
     struct arena *arena; /* Holds the memory of `filters`. */
     struct matchers filters;
-    struct member_cursor at;
+    struct report_cursor at;
     bool needs_comma;
     TAILQ_ENTRY(listing) link;
 };
@@ -43,7 +43,7 @@ static struct listing *listing_find(const struct global *g, uint64_t request_id)
 static void listing_free(struct global *g, struct listing *l)
 {
     matchers_clear(&l->filters);
-    member_cursor_clear(g, &l->at);
+    report_cursor_clear(g, &l->at);
     TAILQ_REMOVE(&node_modules(g)->alerts_api->listings, l, link);
     node_modules(g)->alerts_api->listings_n--;
     arena_free(l->arena);
@@ -76,13 +76,15 @@ void alerts_api_free(struct global *g)
     free(node_modules(g)->alerts_api);
 }
 
-static void add_silenced_by(struct json_writer *w, const struct global *g, const struct member *m)
+static void add_silenced_by(struct json_writer *w, const struct global *g,
+                            const struct report *report)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
-    size_t n = m->silenced ? global_silences_match(g, m->s.labels,
-                                                   incident_assigned_team(g, m->incident), a, &v)
-                           : 0;
+    size_t n = report->silenced
+                   ? global_silences_match(g, report->s.labels,
+                                           incident_assigned_team(g, report->incident), a, &v)
+                   : 0;
 
     json_key_array(w, "silencedBy");
     for (size_t i = 0; i < n; i++)
@@ -90,28 +92,29 @@ static void add_silenced_by(struct json_writer *w, const struct global *g, const
     json_close_array(w);
 }
 
-static void add_alert(struct json_writer *w, const struct global *g, const struct member *m)
+static void add_alert(struct json_writer *w, const struct global *g, const struct report *report)
 {
-    const struct team *team =
-        m->incident != NULL ? m->incident->team : team_owner(node_config(g), m->s.labels);
+    const struct team *team = report->incident != NULL
+                                  ? report->incident->team
+                                  : team_owner(node_config(g), report->s.labels);
 
     json_open_object(w);
-    labels_put_json(w, "annotations", m->s.annotations);
-    json_put_time(w, "endsAt", m->changed_wall_ms + MS_PER_H);
-    JSON_PUT(w, KV_HEX("fingerprint", labels_fingerprint(m->s.labels)));
+    labels_put_json(w, "annotations", report->s.annotations);
+    json_put_time(w, "endsAt", report->changed_wall_ms + MS_PER_H);
+    JSON_PUT(w, KV_HEX("fingerprint", labels_fingerprint(report->s.labels)));
     json_key_array(w, "receivers");
     JSON_OBJECT(w, KV("name", team->name));
     json_close_array(w);
-    json_put_time(w, "startsAt", m->s.starts_wall_ms);
+    json_put_time(w, "startsAt", report->s.starts_wall_ms);
     json_key_object(w, "status");
     json_put_raw(w, "inhibitedBy", STR("[]"));
     json_put_raw(w, "mutedBy", STR("[]"));
-    add_silenced_by(w, g, m);
-    json_put_str(w, "state", member_suppressed(m) ? STR("suppressed") : STR("active"));
+    add_silenced_by(w, g, report);
+    json_put_str(w, "state", report_suppressed(report) ? STR("suppressed") : STR("active"));
     json_close_object(w);
-    json_put_time(w, "updatedAt", m->changed_wall_ms);
-    json_put_nonempty(w, "generatorURL", m->s.generator_url);
-    labels_put_json(w, "labels", m->s.labels);
+    json_put_time(w, "updatedAt", report->changed_wall_ms);
+    json_put_nonempty(w, "generatorURL", report->s.generator_url);
+    labels_put_json(w, "labels", report->s.labels);
     json_close_object(w);
 }
 
@@ -119,17 +122,17 @@ static void add_alert(struct json_writer *w, const struct global *g, const struc
 static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
 {
     for (size_t n = 0; l->at.next != NULL; n++) {
-        const struct member *m = l->at.next;
+        const struct report *report = l->at.next;
 
-        if (b->n >= SLICE_BYTES || n >= SLICE_MEMBERS_MAX)
+        if (b->n >= SLICE_BYTES || n >= SLICE_REPORTS_MAX)
             return false;
-        l->at.next = member_next(m);
-        if (!m->holds_open || !matchers_match(&l->filters, m->s.labels) ||
-            member_is_duplicate(m, NULL))
+        l->at.next = report_next(report);
+        if (!report->holds_open || !matchers_match(&l->filters, report->s.labels) ||
+            report_is_duplicate(report, NULL))
             continue;
         buf_add_char(b, l->needs_comma ? ',' : '\n');
         l->needs_comma = true;
-        add_alert(&(struct json_writer){.out = b}, g, m);
+        add_alert(&(struct json_writer){.out = b}, g, report);
     }
     return true;
 }
@@ -182,7 +185,7 @@ void alerts_list(struct global *g, const struct engine_request *r, struct out *o
     l = xcalloc(1, sizeof(*l));
     l->request_id = r->id;
     l->arena = arena_new(1024);
-    member_cursor_init(g, &l->at);
+    report_cursor_init(g, &l->at);
     TAILQ_INSERT_TAIL(&node_modules(g)->alerts_api->listings, l, link);
     node_modules(g)->alerts_api->listings_n++;
     q = http_query_parse(r->query, l->arena);

@@ -81,14 +81,14 @@ size_t bulk_actions_count(const struct global *g)
 
 static bool has_matching_alert(const struct incident *i, const struct bulk_params *w)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->system != NULL)
         return matchers_match(&w->matchers, i->system->labels);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (w->skips_suppressed && member_is_left_out(m))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (w->skips_suppressed && report_is_left_out(report))
             continue;
-        if (m->holds_open && matchers_match(&w->matchers, m->s.labels))
+        if (report->holds_open && matchers_match(&w->matchers, report->s.labels))
             return true;
     }
     return false;

@@ -32,7 +32,7 @@
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/status/site_contact.h"
 
-#define MEMBERS_SHOWN_MAX 1000
+#define REPORTS_SHOWN_MAX 1000
 
 static struct str acked_by(const struct incident *i)
 {
@@ -49,7 +49,7 @@ static struct str acked_by(const struct incident *i)
  * muted). If the alerts have different reasons, the first alert's reason is used. */
 static void add_suppressed(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    const struct member *m = TAILQ_FIRST(&i->members);
+    const struct report *report = TAILQ_FIRST(&i->reports);
     enum page_gate gate = incident_gate(g, i);
     struct str cause;
 
@@ -61,17 +61,17 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
             inhibition_put_sources(w, i);
         return;
     }
-    while (m != NULL && !m->holds_open)
-        m = TAILQ_NEXT(m, incident_link);
-    if (m == NULL && i->system == NULL)
+    while (report != NULL && !report->holds_open)
+        report = TAILQ_NEXT(report, incident_link);
+    if (report == NULL && i->system == NULL)
         return;
-    cause = m != NULL ? member_edge_cause(m) : STR_EMPTY;
+    cause = report != NULL ? report_edge_cause(report) : STR_EMPTY;
     json_put_str(w, "suppressed",
                  cause.n == 0 || str_starts(cause, STR("silence:")) ? STR("silenced")
                  : str_starts(cause, STR("inhibited:"))             ? STR("inhibited")
                                                                     : STR("muted"));
-    if (m == NULL || m->silenced)
-        global_silences_put_matching(w, g, m != NULL ? m->s.labels : i->system->labels,
+    if (report == NULL || report->silenced)
+        global_silences_put_matching(w, g, report != NULL ? report->s.labels : i->system->labels,
                                      incident_assigned_team(g, i));
 }
 
@@ -80,12 +80,12 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
 static unsigned severity_with_suppressed(const struct incident *i)
 {
     unsigned max = SEVERITY_NONE;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        unsigned severity = severity_of(labels_get(m->s.labels, STR("severity")));
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        unsigned severity = severity_of(labels_get(report->s.labels, STR("severity")));
 
-        if ((i->resolved || m->holds_open) && severity > max)
+        if ((i->resolved || report->holds_open) && severity > max)
             max = severity;
         if (max == SEVERITY_CRITICAL)
             break;
@@ -115,11 +115,11 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
     struct arena *a CLEARED_ARENA = arena_new(256);
     struct str paging_node = STR_EMPTY;
-    struct member *m;
+    struct report *report;
     uint64_t stale = 0;
 
-    TAILQ_FOREACH (m, &i->members, incident_link)
-        stale += member_stale(m);
+    TAILQ_FOREACH (report, &i->reports, incident_link)
+        stale += report_stale(report);
     JSON_PUT(w, KV("id", incident_id(i)), KV("state", incident_state(i)));
     add_suppressed(w, g, i);
     JSON_PUT(w, KV("title", i->title), KV("severity", severity_name(severity_shown(g, i))),
@@ -158,25 +158,25 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
 
 /* Ranks one edge's report of an alert. If several edges of a site report the same alert, the report
  * with the highest rank represents it. */
-static int report_rank(const struct member *m)
+static int report_rank(const struct report *report)
 {
-    if (!m->holds_open)
-        return m->s.firing ? 0 : 1;
-    return 2 + (member_stale(m) ? 0 : 1) + (member_suppressed(m) ? 0 : 2);
+    if (!report->holds_open)
+        return report->s.firing ? 0 : 1;
+    return 2 + (report_stale(report) ? 0 : 1) + (report_suppressed(report) ? 0 : 2);
 }
 
-static bool is_duplicate(const struct member *m)
+static bool is_duplicate(const struct report *report)
 {
-    int rank = report_rank(m);
+    int rank = report_rank(report);
     bool earlier_edge = true;
     const struct stream *s;
 
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *other = member_find(s, m->fp);
+    TAILQ_FOREACH (s, &report->stream->site->streams, site_link) {
+        const struct report *other = report_find(s, report->fp);
 
-        if (other == m)
+        if (other == report)
             earlier_edge = false;
-        else if (other != NULL && other->incident == m->incident &&
+        else if (other != NULL && other->incident == report->incident &&
                  (report_rank(other) > rank || (earlier_edge && report_rank(other) == rank)))
             return true;
     }
@@ -196,70 +196,71 @@ static void add_local_time(struct json_writer *w, const struct global *g, struct
     json_put_str(w, key, display_time(g, reader, wall_ms, a));
 }
 
-static void add_member(struct json_writer *w, const struct global *g, struct str user,
-                       const struct member *m, bool duplicate)
+static void add_report(struct json_writer *w, const struct global *g, struct str user,
+                       const struct report *report, bool duplicate)
 {
     json_open_object(w);
-    JSON_PUT(w, KV("site", member_site(m)), KV("node", m->stream->node),
-             KV_HEX("fingerprint", m->fp),
-             KV("state", member_stale(m) ? STR("stale")
-                         : m->s.firing   ? STR("firing")
-                                         : STR("resolved")),
-             kv_bool("holds_open", m->holds_open), KV("suppressed", member_edge_cause(m)));
+    JSON_PUT(w, KV("site", report_site(report)), KV("node", report->stream->node),
+             KV_HEX("fingerprint", report->fp),
+             KV("state", report_stale(report) ? STR("stale")
+                         : report->s.firing   ? STR("firing")
+                                              : STR("resolved")),
+             kv_bool("holds_open", report->holds_open),
+             KV("suppressed", report_edge_cause(report)));
     json_put_flag(w, "duplicate", duplicate);
-    if (m->incident != NULL && incident_has_ack(m->incident))
-        json_put_bool(w, "covered", m->covered);
-    JSON_PUT(w, KV("reason", m->s.reason), KV_TIME("starts_at", m->s.starts_wall_ms),
-             KV("transitions", m->s.transitions));
-    add_local_time(w, g, user, "starts_at_local", m->s.starts_wall_ms);
-    labels_put_json(w, "labels", m->s.labels);
-    labels_put_json(w, "annotations", m->s.annotations);
+    if (report->incident != NULL && incident_has_ack(report->incident))
+        json_put_bool(w, "covered", report->covered);
+    JSON_PUT(w, KV("reason", report->s.reason), KV_TIME("starts_at", report->s.starts_wall_ms),
+             KV("transitions", report->s.transitions));
+    add_local_time(w, g, user, "starts_at_local", report->s.starts_wall_ms);
+    labels_put_json(w, "labels", report->s.labels);
+    labels_put_json(w, "annotations", report->s.annotations);
     json_close_object(w);
 }
 
 enum relevance { RELEVANCE_UNANSWERED, RELEVANCE_FIRING, RELEVANCE_RESOLVED, RELEVANCES };
 
-static enum relevance relevance_of(const struct member *m)
+static enum relevance relevance_of(const struct report *report)
 {
-    if (!m->s.firing)
+    if (!report->s.firing)
         return RELEVANCE_RESOLVED;
-    return m->covered || member_suppressed(m) ? RELEVANCE_FIRING : RELEVANCE_UNANSWERED;
+    return report->covered || report_suppressed(report) ? RELEVANCE_FIRING : RELEVANCE_UNANSWERED;
 }
 
 /* If there are too many alerts, the least relevant ones are left out. */
-static void add_members(struct json_writer *w, const struct global *g, const struct incident *i,
+static void add_reports(struct json_writer *w, const struct global *g, const struct incident *i,
                         struct str user)
 {
-    const struct member *m;
+    const struct report *report;
     size_t all = 0, alerts = 0, shown = 0, room[RELEVANCES] = {0};
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
         all++;
-        room[relevance_of(m)] += !is_duplicate(m);
+        room[relevance_of(report)] += !is_duplicate(report);
     }
     for (size_t n = 0; n < RELEVANCES; n++) {
         alerts += room[n];
-        if (room[n] > MEMBERS_SHOWN_MAX - shown)
-            room[n] = MEMBERS_SHOWN_MAX - shown;
+        if (room[n] > REPORTS_SHOWN_MAX - shown)
+            room[n] = REPORTS_SHOWN_MAX - shown;
         shown += room[n];
     }
     json_key_array(w, "members");
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (room[relevance_of(m)] == 0 || is_duplicate(m))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (room[relevance_of(report)] == 0 || is_duplicate(report))
             continue;
-        room[relevance_of(m)]--;
-        add_member(w, g, user, m, false);
+        room[relevance_of(report)]--;
+        add_report(w, g, user, report, false);
     }
-    for (m = TAILQ_FIRST(&i->members); m != NULL && shown < MEMBERS_SHOWN_MAX;
-         m = TAILQ_NEXT(m, incident_link)) {
-        if (!is_duplicate(m))
+    for (report = TAILQ_FIRST(&i->reports); report != NULL && shown < REPORTS_SHOWN_MAX;
+         report = TAILQ_NEXT(report, incident_link)) {
+        if (!is_duplicate(report))
             continue;
-        add_member(w, g, user, m, true);
+        add_report(w, g, user, report, true);
         shown++;
     }
     json_close_array(w);
     json_put_u64(w, "members_left_out", all - shown);
-    json_put_u64(w, "alerts_left_out", alerts > MEMBERS_SHOWN_MAX ? alerts - MEMBERS_SHOWN_MAX : 0);
+    json_put_u64(w, "alerts_left_out", alerts > REPORTS_SHOWN_MAX ? alerts - REPORTS_SHOWN_MAX : 0);
 }
 
 static void add_acks(struct json_writer *w, const struct incident *i)
@@ -390,7 +391,7 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     if (!i->resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
         json_put_str(w, "unreachable_node", pager_unreachable_node(g));
     add_owner(w, g, i);
-    add_members(w, g, i, user);
+    add_reports(w, g, i, user);
     if (!link_authenticated_request(g))
         inhibition_put_targets(w, i);
     add_acks(w, i);

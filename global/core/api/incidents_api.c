@@ -333,7 +333,7 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
                            struct out *out)
 {
     struct incident_request body;
-    struct member *m;
+    struct report *report;
 
     if (!incident_request_parse(r, &body, out))
         return;
@@ -345,12 +345,13 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
         out_reply_error(out, r->id, 409, "the incident is already resolved");
         return;
     }
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->holds_open && !member_stale(m) && !member_is_from_sender(m) && !body.force) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->holds_open && !report_stale(report) && !report_is_from_sender(report) &&
+            !body.force) {
             out_reply_error(out, r->id, 409,
                             "an alert is still firing at site " STR_FMT
                             "; use the force option to resolve the incident anyway",
-                            STR_ARG(member_site(m)));
+                            STR_ARG(report_site(report)));
             return;
         }
     }

@@ -109,10 +109,10 @@ void global_metrics(const struct global *g, struct buf *b)
                    "Number of alerts known to this node, by state. An alert counts once for each "
                    "edge that reports it.");
     metrics_labeled(&m, NAME("members"), "state", "firing", firing);
-    metrics_labeled(&m, NAME("members"), "state", "resolved", member_count(g) - firing);
+    metrics_labeled(&m, NAME("members"), "state", "resolved", report_count(g) - firing);
     metrics_gauge(&m, NAME("members_max"),
                   "Maximum number of alerts that this node keeps (--alerts.max).",
-                  (int64_t)node_context(g)->limits.members_max);
+                  (int64_t)node_context(g)->limits.reports_max);
     federation_metrics(g, &m);
     metrics_gauge(
         &m, NAME("replies_waiting"),

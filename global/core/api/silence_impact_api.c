@@ -75,7 +75,7 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     for (size_t i = 0; i < n; i++) {
         if (v[i]->ends_wall_ms < node_now(g).wall_ms - EXPIRED_SHOWN_MS)
             continue;
-        compared += member_count(g);
+        compared += report_count(g);
         add_silence(w, g, v[i], compared <= COMPARISONS_MAX,
                     global_silence_edit_error(g, v[i], authorized, out_arena(out)));
     }
@@ -88,14 +88,14 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
 static bool affects_incident(const struct global *g, const struct silence *s,
                              const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->system != NULL)
         return matchers_match(&s->sets[0], i->system->labels) &&
                silence_covers_team(node_config(g), s, incident_team_for(g, i, i->system->labels));
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->holds_open && matchers_match(&s->sets[0], m->s.labels) &&
-            silence_covers_team(node_config(g), s, incident_team_for(g, i, m->s.labels)))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->holds_open && matchers_match(&s->sets[0], report->s.labels) &&
+            silence_covers_team(node_config(g), s, incident_team_for(g, i, report->s.labels)))
             return true;
     }
     return false;

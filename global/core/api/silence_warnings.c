@@ -54,8 +54,9 @@ static struct str unknown_site_warning(const struct global *g, const struct matc
 
 static bool is_known_label(const struct global *g, struct str name)
 {
-    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (labels_get(m->s.labels, name).n > 0)
+    for (const struct report *report = report_first(g); report != NULL;
+         report = report_next(report)) {
+        if (labels_get(report->s.labels, name).n > 0)
             return true;
     }
     return false;
@@ -78,7 +79,7 @@ static struct str unknown_label_warning(const struct global *g, const struct mat
 {
     if (str_eq_c(m->name, "alertname"))
         return alertname_warning(g, m, a);
-    if (member_count(g) == 0 || is_known_label(g, m->name))
+    if (report_count(g) == 0 || is_known_label(g, m->name))
         return STR_EMPTY;
     /* The matcher also matches alerts that lack the label. */
     if (matcher_matches(m, (struct labels){0}))
@@ -105,12 +106,12 @@ static bool selects_system_alerts(const struct matchers *m)
 static struct str unreachable_site_warning(const struct global *g, const struct matchers *m,
                                            struct arena *a)
 {
-    for (const struct member *x = member_first(g); x != NULL; x = member_next(x)) {
-        if (member_stale(x) && group_silent(x->stream) && matchers_match(m, x->s.labels))
+    for (const struct report *x = report_first(g); x != NULL; x = report_next(x)) {
+        if (report_stale(x) && group_silent(x->stream) && matchers_match(m, x->s.labels))
             return arena_fmt(a,
                              "site " STR_FMT " is unreachable, so its edges may continue to page "
                              "until they reconnect and receive this silence",
-                             STR_ARG(member_site(x)));
+                             STR_ARG(report_site(x)));
     }
     return STR_EMPTY;
 }

@@ -164,14 +164,14 @@ static bool matches_reassigned_incident(const struct global *g, const struct sil
 {
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         const struct team *team = i->resolved ? NULL : incident_assigned_team(g, i);
-        const struct member *m;
+        const struct report *report;
 
         if (team == NULL || !silence_covers_team(node_config(g), s, team))
             continue;
         if (i->system != NULL && matchers_match(&s->sets[0], i->system->labels))
             return true;
-        TAILQ_FOREACH (m, &i->holding, holding_link) {
-            if (matchers_match(&s->sets[0], m->s.labels))
+        TAILQ_FOREACH (report, &i->holding, holding_link) {
+            if (matchers_match(&s->sets[0], report->s.labels))
                 return true;
         }
     }

@@ -18,11 +18,11 @@ static struct gaps periods_before(const struct absence_conflicts *old,
     return (struct gaps){0};
 }
 
-static void report_conflict(struct report *r, const struct conflict_search *search,
+static void report_conflict(struct plan_report *r, const struct conflict_search *search,
                             const struct absence_conflict *c)
 {
-    struct json_writer *w =
-        report_add(r, PART_ABSENCES, "%s", report_quote(r, absence_conflict_text(search, c)));
+    struct json_writer *w = plan_report_add(r, PART_ABSENCES, "%s",
+                                            plan_report_quote(r, absence_conflict_text(search, c)));
 
     JSON_PUT(w, KV("id", c->absence->id), KV("user", c->absence->user));
     json_put_str(w, c->schedule != NULL ? "schedule" : "team", subject_of(c));
@@ -60,7 +60,7 @@ void compare_absence(const struct comparison *c, const struct absence *absence, 
 
 void compare_absences(const struct comparison *c, const struct absences *absences)
 {
-    report_checked(c->report, PART_ABSENCES);
+    plan_report_checked(c->report, PART_ABSENCES);
     VEC_EACH (absences, const struct absence, absence)
         compare_absence(c, absence, &(size_t){SIZE_MAX});
 }

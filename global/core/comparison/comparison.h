@@ -13,7 +13,7 @@ struct comparison {
     struct override_list overrides;      /* The node's overrides. Empty if no node was given. */
     int64_t from_wall_ms, until_wall_ms; /* The period in which shifts are compared. */
     struct template_zones zones;
-    struct report *report;
+    struct plan_report *report;
 };
 
 /* Reports the shifts that change, and each user's time on call (shifts.c). */

@@ -68,10 +68,11 @@ static void report_gaps(const struct comparison *c, const char *kind, struct str
         return;
     if (gaps.n > 1)
         buf_add_fmt(&more, ", and in %zu later period%s", gaps.n - 1, gaps.n > 2 ? "s" : "");
-    w = report_add(c->report, PART_GAPS, "No one is on call for %s %s from %s until %s%s%s.", kind,
-                   report_quote(c->report, name), comparison_time(c, zone, gaps.v[0].from_ms),
-                   gaps.v[0].until_ms == c->until_wall_ms ? "at least " : "",
-                   comparison_time(c, zone, gaps.v[0].until_ms), more.p);
+    w = plan_report_add(c->report, PART_GAPS, "No one is on call for %s %s from %s until %s%s%s.",
+                        kind, plan_report_quote(c->report, name),
+                        comparison_time(c, zone, gaps.v[0].from_ms),
+                        gaps.v[0].until_ms == c->until_wall_ms ? "at least " : "",
+                        comparison_time(c, zone, gaps.v[0].until_ms), more.p);
     json_put_str(w, kind, name);
     json_key_array(w, "periods");
     VEC_EACH (&gaps, const struct gap, gap)
@@ -98,11 +99,12 @@ static void compare_team(const struct comparison *c, const struct team *new,
         report_gaps(c, "team", new->name, reach[SIDE_NEW].schedules.v[0]->time_zone,
                     &gaps[SIDE_OLD], &gaps[SIDE_NEW]);
     if (reach[SIDE_OLD].wakes && !reach[SIDE_NEW].wakes)
-        JSON_PUT(report_add(c->report, PART_GAPS,
+        JSON_PUT(
+            plan_report_add(c->report, PART_GAPS,
                             "Team %s is paged only by email or chat, which is unlikely to wake "
                             "anyone.",
-                            report_quote(c->report, new->name)),
-                 KV("team", new->name));
+                            plan_report_quote(c->report, new->name)),
+            KV("team", new->name));
     for (enum side side = 0; side < SIDES; side++) {
         VEC_CLEAR(&gaps[side]);
         reach_clear(&reach[side]);
@@ -120,7 +122,7 @@ void compare_gaps_of(const struct comparison *c, const bool *teams, const bool *
     struct gaps *by_schedule[SIDES] = {schedule_gaps(c, SIDE_OLD, schedules),
                                        schedule_gaps(c, SIDE_NEW, schedules)};
 
-    report_checked(c->report, PART_GAPS);
+    plan_report_checked(c->report, PART_GAPS);
     for (size_t i = 0; i < new->teams_n; i++) {
         if (teams == NULL || teams[i])
             compare_team(c, &new->teams[i], by_schedule);

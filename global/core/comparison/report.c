@@ -50,14 +50,14 @@ struct part {
     struct json_writer w;
 };
 
-struct report {
+struct plan_report {
     struct arena *arena;
     struct part parts[REPORT_PARTS];
 };
 
-struct report *report_new(void)
+struct plan_report *plan_report_new(void)
 {
-    struct report *r = xcalloc(1, sizeof(*r));
+    struct plan_report *r = xcalloc(1, sizeof(*r));
 
     r->arena = arena_new(0);
     for (struct part *p = r->parts; p < r->parts + REPORT_PARTS; p++) {
@@ -68,7 +68,7 @@ struct report *report_new(void)
     return r;
 }
 
-void report_free(struct report *r)
+void plan_report_free(struct plan_report *r)
 {
     for (struct part *p = r->parts; p < r->parts + REPORT_PARTS; p++) {
         VEC_CLEAR(p);
@@ -78,12 +78,12 @@ void report_free(struct report *r)
     free(r);
 }
 
-struct arena *report_arena(struct report *r)
+struct arena *plan_report_arena(struct plan_report *r)
 {
     return r->arena;
 }
 
-const char *report_quote(struct report *r, struct str text)
+const char *plan_report_quote(struct plan_report *r, struct str text)
 {
     struct buf b = BUF_EMPTY;
 
@@ -93,7 +93,7 @@ const char *report_quote(struct report *r, struct str text)
     return buf_take(&b, r->arena).p;
 }
 
-void report_add_plain(struct buf *b, struct str text)
+void plan_report_add_plain(struct buf *b, struct str text)
 {
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] != QUOTE_OPEN && text.p[i] != QUOTE_CLOSE)
@@ -101,7 +101,7 @@ void report_add_plain(struct buf *b, struct str text)
     }
 }
 
-size_t report_columns_n(enum report_part part)
+size_t plan_report_columns_n(enum report_part part)
 {
     size_t n = 0;
 
@@ -110,7 +110,8 @@ size_t report_columns_n(enum report_part part)
     return n;
 }
 
-struct json_writer *report_add(struct report *r, enum report_part part, const char *fmt, ...)
+struct json_writer *plan_report_add(struct plan_report *r, enum report_part part, const char *fmt,
+                                    ...)
 {
     struct part *p = &r->parts[part];
     struct buf b CLEARED = BUF_EMPTY;
@@ -124,19 +125,19 @@ struct json_writer *report_add(struct report *r, enum report_part part, const ch
     *VEC_PUSH(p) = buf_take(&b, r->arena);
     p->checked = true;
     json_open_object(&p->w);
-    if (report_columns_n(part) == 0) {
-        report_add_plain(&b, p->v[p->n - 1]);
+    if (plan_report_columns_n(part) == 0) {
+        plan_report_add_plain(&b, p->v[p->n - 1]);
         json_put_str(&p->w, "text", buf_str(&b));
     }
     return &p->w;
 }
 
-void report_checked(struct report *r, enum report_part part)
+void plan_report_checked(struct plan_report *r, enum report_part part)
 {
     r->parts[part].checked = true;
 }
 
-bool report_has_changes(const struct report *r)
+bool plan_report_has_changes(const struct plan_report *r)
 {
     for (size_t i = 0; i < REPORT_PARTS; i++) {
         if (formats[i].is_change && r->parts[i].n > 0)
@@ -145,17 +146,17 @@ bool report_has_changes(const struct report *r)
     return false;
 }
 
-const struct part_format *report_part_format(enum report_part part)
+const struct part_format *plan_report_part_format(enum report_part part)
 {
     return &formats[part];
 }
 
-struct str_list report_part_rows(const struct report *r, enum report_part part)
+struct str_list plan_report_part_rows(const struct plan_report *r, enum report_part part)
 {
     return (struct str_list){.v = r->parts[part].v, .n = r->parts[part].n};
 }
 
-struct str report_part_json(const struct report *r, enum report_part part)
+struct str plan_report_part_json(const struct plan_report *r, enum report_part part)
 {
     const struct part *p = &r->parts[part];
     struct buf b;

@@ -37,30 +37,30 @@ struct part_format {
     const char *columns[REPORT_COLUMNS_MAX + 1]; /* Empty for a list of sentences. */
 };
 
-struct report;
+struct plan_report;
 
-struct report *report_new(void);
-void report_free(struct report *r);
+struct plan_report *plan_report_new(void);
+void plan_report_free(struct plan_report *r);
 /* Returns an arena that lives as long as the report. */
-struct arena *report_arena(struct report *r);
+struct arena *plan_report_arena(struct plan_report *r);
 
 /* Marks text from a configuration, an alert or a node, so that no output format interprets it. All
- * such text must pass through this function before it is used in report_add. */
-const char *report_quote(struct report *r, struct str text);
+ * such text must pass through this function before it is used in plan_report_add. */
+const char *plan_report_quote(struct plan_report *r, struct str text);
 
 /* Adds a row. In a table, tabs separate the cells. Add the fields of the row's JSON object to the
  * returned writer before the next call. */
-struct json_writer *report_add(struct report *r, enum report_part part, const char *fmt, ...)
-    PRINTF_LIKE(3, 4);
+struct json_writer *plan_report_add(struct plan_report *r, enum report_part part, const char *fmt,
+                                    ...) PRINTF_LIKE(3, 4);
 /* Records that a part was checked, so that the JSON has an empty list for it instead of null. */
-void report_checked(struct report *r, enum report_part part);
+void plan_report_checked(struct plan_report *r, enum report_part part);
 
-bool report_has_changes(const struct report *r);
-const struct part_format *report_part_format(enum report_part part);
-size_t report_columns_n(enum report_part part);
-/* Returns the text of each row, with the marks of report_quote. */
-struct str_list report_part_rows(const struct report *r, enum report_part part);
+bool plan_report_has_changes(const struct plan_report *r);
+const struct part_format *plan_report_part_format(enum report_part part);
+size_t plan_report_columns_n(enum report_part part);
+/* Returns the text of each row, with the marks of plan_report_quote. */
+struct str_list plan_report_part_rows(const struct plan_report *r, enum report_part part);
 /* Returns the rows as a JSON array, or null if the part was not checked. */
-struct str report_part_json(const struct report *r, enum report_part part);
-/* Appends the text without the marks of report_quote. */
-void report_add_plain(struct buf *b, struct str text);
+struct str plan_report_part_json(const struct plan_report *r, enum report_part part);
+/* Appends the text without the marks of plan_report_quote. */
+void plan_report_add_plain(struct buf *b, struct str text);

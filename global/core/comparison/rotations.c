@@ -12,11 +12,11 @@ static void compare_layer(const struct comparison *c, const struct schedule *s, 
 
     if (!rotation_find_start(old, &s->layers[layer], search, &local_ms))
         return;
-    (void)report_add(c->report, PART_NOTES,
-                     "The change moves the current shift in layer %zu of schedule %s. To keep "
-                     "that shift, set the layer's start to %s.",
-                     layer + 1, report_quote(c->report, s->name),
-                     local_time_format(local_ms, report_arena(c->report)).p);
+    (void)plan_report_add(c->report, PART_NOTES,
+                          "The change moves the current shift in layer %zu of schedule %s. To keep "
+                          "that shift, set the layer's start to %s.",
+                          layer + 1, plan_report_quote(c->report, s->name),
+                          local_time_format(local_ms, plan_report_arena(c->report)).p);
 }
 
 void compare_rotations(const struct comparison *c)

@@ -18,13 +18,13 @@ struct moved_shifts {
 
 const char *comparison_time(const struct comparison *c, struct str zone, int64_t wall_ms)
 {
-    return zone_format_readable(report_arena(c->report), zone, wall_ms, &c->zones).p;
+    return zone_format_readable(plan_report_arena(c->report), zone, wall_ms, &c->zones).p;
 }
 
 static struct rota rota_of(const struct comparison *c, enum side side, const struct schedule *s,
                            struct override_list overrides)
 {
-    return rota_of_schedule(c->configs[side], s, overrides, report_arena(c->report));
+    return rota_of_schedule(c->configs[side], s, overrides, plan_report_arena(c->report));
 }
 
 static struct shift shift_at(const struct comparison *c, const struct rota *r, int64_t wall_ms)
@@ -87,7 +87,7 @@ static void compare_role(const struct comparison *c, const struct team *old, con
         rotas[side].person = roles[side]->person;
     }
     find_moved(c,
-               arena_fmt(report_arena(c->report), STR_FMT " of " STR_FMT, STR_ARG(role),
+               arena_fmt(plan_report_arena(c->report), STR_FMT " of " STR_FMT, STR_ARG(role),
                          STR_ARG(new->name)),
                &rotas[SIDE_OLD], &rotas[SIDE_NEW], ret);
 }
@@ -115,16 +115,17 @@ static int cmp_moved(const void *pa, const void *pb)
     return str_cmp(a->name, b->name);
 }
 
-static const char *quote_people(struct report *r, const struct people_set *people)
+static const char *quote_people(struct plan_report *r, const struct people_set *people)
 {
-    return people->n > 0 ? report_quote(r, people_set_names(people, report_arena(r))) : "no one";
+    return people->n > 0 ? plan_report_quote(r, people_set_names(people, plan_report_arena(r)))
+                         : "no one";
 }
 
 static void report_moved(const struct comparison *c, const struct moved_shift *m)
 {
-    struct report *r = c->report;
-    struct json_writer *w = report_add(
-        r, PART_SHIFTS, "%s\t%s\t%s\t%s\t%s", report_quote(r, m->name),
+    struct plan_report *r = c->report;
+    struct json_writer *w = plan_report_add(
+        r, PART_SHIFTS, "%s\t%s\t%s\t%s\t%s", plan_report_quote(r, m->name),
         comparison_time(c, m->zone, m->from_wall_ms), comparison_time(c, m->zone, m->until_wall_ms),
         quote_people(r, &m->people[SIDE_OLD]), quote_people(r, &m->people[SIDE_NEW]));
 
@@ -142,7 +143,7 @@ void compare_shifts_of(const struct comparison *c, struct str schedule)
 {
     struct moved_shifts moved = {0};
 
-    report_checked(c->report, PART_SHIFTS);
+    plan_report_checked(c->report, PART_SHIFTS);
     compare_schedule(c, schedule, &moved);
     VEC_EACH (&moved, const struct moved_shift, m)
         report_moved(c, m);
@@ -155,7 +156,7 @@ void compare_shifts_of(const struct comparison *c, struct str schedule)
 static int64_t *time_on_call(const struct comparison *c, enum side side)
 {
     const struct global_config *config = c->configs[side];
-    int64_t *ms = ARENA_ARRAY(report_arena(c->report), int64_t, config->users_n);
+    int64_t *ms = ARENA_ARRAY(plan_report_arena(c->report), int64_t, config->users_n);
 
     for (size_t i = 0; i < config->schedules_n; i++) {
         struct rota rota = rota_of(c, side, &config->schedules[i], c->overrides);
@@ -171,12 +172,13 @@ static int64_t *time_on_call(const struct comparison *c, enum side side)
     return ms;
 }
 
-static void report_time(struct report *r, struct str user, int64_t old_ms, int64_t new_ms)
+static void report_time(struct plan_report *r, struct str user, int64_t old_ms, int64_t new_ms)
 {
     int64_t old_h = (old_ms + MS_PER_H / 2) / MS_PER_H, new_h = (new_ms + MS_PER_H / 2) / MS_PER_H;
 
     if (old_h != new_h)
-        JSON_PUT(report_add(r, PART_HOURS, "%s\t%ldh\t%ldh", report_quote(r, user), old_h, new_h),
+        JSON_PUT(plan_report_add(r, PART_HOURS, "%s\t%ldh\t%ldh", plan_report_quote(r, user), old_h,
+                                 new_h),
                  KV("user", user), KV("old", old_h), KV("new", new_h));
 }
 
@@ -202,8 +204,8 @@ void compare_shifts(const struct comparison *c)
     const struct global_config *old = c->configs[SIDE_OLD], *new = c->configs[SIDE_NEW];
     struct moved_shifts moved = {0};
 
-    report_checked(c->report, PART_SHIFTS);
-    report_checked(c->report, PART_HOURS);
+    plan_report_checked(c->report, PART_SHIFTS);
+    plan_report_checked(c->report, PART_HOURS);
     for (size_t i = 0; i < old->schedules_n; i++)
         compare_schedule(c, old->schedules[i].name, &moved);
     for (size_t i = 0; i < new->schedules_n; i++) {
@@ -272,16 +274,17 @@ static const char *loss_reason(const struct comparison *c, const struct override
 static void report_override(const struct comparison *c, const struct override *o,
                             const char *reason)
 {
-    struct report *r = c->report;
+    struct plan_report *r = c->report;
     struct str schedule = str_from(o->schedule);
     struct str zone = global_config_find_schedule(c->configs[SIDE_OLD], schedule)->time_zone;
 
-    JSON_PUT(report_add(r, PART_OVERRIDES,
-                        "Override %s for %s in schedule %s, from %s until %s, has no effect "
-                        "because %s.",
-                        report_quote(r, str_from(o->id)), report_quote(r, str_from(o->user)),
-                        report_quote(r, schedule), comparison_time(c, zone, o->starts_wall_ms),
-                        comparison_time(c, zone, o->ends_wall_ms), reason),
+    JSON_PUT(plan_report_add(
+                 r, PART_OVERRIDES,
+                 "Override %s for %s in schedule %s, from %s until %s, has no effect "
+                 "because %s.",
+                 plan_report_quote(r, str_from(o->id)), plan_report_quote(r, str_from(o->user)),
+                 plan_report_quote(r, schedule), comparison_time(c, zone, o->starts_wall_ms),
+                 comparison_time(c, zone, o->ends_wall_ms), reason),
              KV("id", o->id), KV("schedule", schedule), KV("user", o->user),
              KV_TIME("from", o->starts_wall_ms), KV_TIME("until", o->ends_wall_ms));
 }
@@ -295,7 +298,7 @@ void compare_overrides_until(const struct comparison *c, int64_t until_wall_ms)
 {
     struct reach used[SIDES] = {{.always = false}, {.always = false}};
 
-    report_checked(c->report, PART_OVERRIDES);
+    plan_report_checked(c->report, PART_OVERRIDES);
     for (enum side side = 0; side < SIDES; side++) {
         for (size_t i = 0; i < c->configs[side]->teams_n; i++)
             reach_add_policy(&used[side], &c->configs[side]->teams[i]);

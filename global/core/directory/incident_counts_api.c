@@ -101,12 +101,12 @@ static void put_groups(struct json_writer *w, struct count *groups)
 static int64_t changed_wall_ms(const struct global *g, const struct incident *i)
 {
     int64_t latest = i->opened_wall_ms;
-    const struct member *m;
+    const struct report *report;
 
     if (i->reopened_mono_ms != 0)
         latest = max_i64(latest, node_now(g).wall_ms - (node_now(g).mono_ms - i->reopened_mono_ms));
-    TAILQ_FOREACH (m, &i->holding, holding_link)
-        latest = max_i64(latest, m->s.first_seen_wall_ms);
+    TAILQ_FOREACH (report, &i->holding, holding_link)
+        latest = max_i64(latest, report->s.first_seen_wall_ms);
     VEC_EACH (&i->actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED))
             latest = max_i64(latest, d->at_wall_ms);
@@ -114,7 +114,7 @@ static int64_t changed_wall_ms(const struct global *g, const struct incident *i)
     return latest;
 }
 
-/* Writes the groups, and the members of the group `wanted` that need a response. */
+/* Writes the groups, and the reports of the group `wanted` that need a response. */
 static int put_grouped(struct json_writer *w, struct global *g, const struct engine_request *r,
                        struct str by, struct str wanted, struct err *err)
 {

@@ -164,8 +164,9 @@ static void limit_period(struct effect *e, enum side side, size_t index)
 
 static void report_unchecked(const struct effect *e, const char *what)
 {
-    (void)report_add(e->c.report, PART_NOTES,
-                     "This preview is incomplete, because the change affects too many %s.", what);
+    (void)plan_report_add(e->c.report, PART_NOTES,
+                          "This preview is incomplete, because the change affects too many %s.",
+                          what);
 }
 
 static void check_absences(const struct effect *e, struct override_list overrides)
@@ -206,8 +207,8 @@ static void check_contacts(const struct effect *e, const struct global *g)
 
         checked += e->users[i];
         if (warning.n > 0)
-            (void)report_add(e->c.report, PART_NOTES, "User %s.",
-                             report_quote(e->c.report, warning));
+            (void)plan_report_add(e->c.report, PART_NOTES, "User %s.",
+                                  plan_report_quote(e->c.report, warning));
     }
 }
 
@@ -228,9 +229,9 @@ static void put_shifts(struct json_writer *w, const struct effect *e)
     }
     json_close_object(w);
     if (!people_set_equal(&now[SIDE_OLD], &now[SIDE_NEW]))
-        (void)report_add(e->c.report, PART_CHANGES, "This changes who is on call right now.");
+        (void)plan_report_add(e->c.report, PART_CHANGES, "This changes who is on call right now.");
     compare_shifts_of(&e->c, e->edited->name);
-    json_put_raw(w, "shifts", report_part_json(e->c.report, PART_SHIFTS));
+    json_put_raw(w, "shifts", plan_report_part_json(e->c.report, PART_SHIFTS));
 }
 
 static void put_policy(struct json_writer *w, const struct effect *e, const struct global *g)
@@ -259,12 +260,12 @@ static void put_warnings(struct json_writer *w, const struct effect *e)
 
     json_key_array(w, "warnings");
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
-        struct str_list rows = report_part_rows(e->c.report, parts[i]);
+        struct str_list rows = plan_report_part_rows(e->c.report, parts[i]);
 
         for (size_t k = 0; k < rows.n && k < EFFECT_WARNINGS_MAX; k++) {
             struct buf text CLEARED = BUF_EMPTY;
 
-            report_add_plain(&text, rows.v[k]);
+            plan_report_add_plain(&text, rows.v[k]);
             json_add_str(w, buf_str(&text));
         }
         if (rows.n > EFFECT_WARNINGS_MAX)
@@ -280,7 +281,7 @@ void edit_effect_put(struct json_writer *w, const struct global *g, struct edit_
                              .from_wall_ms = node_now(g).wall_ms,
                              .until_wall_ms = node_now(g).wall_ms + EFFECT_PERIOD_MS,
                              .zones = node_context(g)->zones,
-                             .report = report_new()},
+                             .report = plan_report_new()},
                        .key = key,
                        .edited = key.kind == EDIT_SCHEDULE
                                      ? global_config_find_schedule(candidate, key.name)
@@ -310,5 +311,5 @@ void edit_effect_put(struct json_writer *w, const struct global *g, struct edit_
     put_warnings(w, &e);
     JSON_PUT(w, KV("time_zone", e.edited != NULL ? e.edited->time_zone : candidate->time_zone),
              KV_TIME("until", e.c.until_wall_ms));
-    report_free(e.c.report);
+    plan_report_free(e.c.report);
 }

@@ -41,12 +41,12 @@ static int read_checksums(const struct json_view *o, struct checksums *ret, stru
 
 static void sum_buckets(const struct stream *s, uint64_t ret[DIGEST_BUCKETS])
 {
-    const struct member *m;
+    const struct report *report;
 
     memset(ret, 0, DIGEST_BUCKETS * sizeof(*ret));
-    TAILQ_FOREACH (m, &s->members, stream_link) {
-        if (m->s.firing)
-            ret[m->fp % DIGEST_BUCKETS] += hash_mix(m->fp, m->s.seq);
+    TAILQ_FOREACH (report, &s->reports, stream_link) {
+        if (report->s.firing)
+            ret[report->fp % DIGEST_BUCKETS] += hash_mix(report->fp, report->s.seq);
     }
 }
 
@@ -61,12 +61,12 @@ static bool checksums_match(const struct checksums *edge, const uint64_t local[D
     return total == edge->total;
 }
 
-static void put_member(struct json_writer *w, const struct member *m)
+static void put_report(struct json_writer *w, const struct report *report)
 {
     json_open_array(w);
-    json_add_hex(w, m->fp);
-    json_add_u64(w, m->s.epoch);
-    json_add_u64(w, m->s.seq);
+    json_add_hex(w, report->fp);
+    json_add_u64(w, report->s.epoch);
+    json_add_u64(w, report->s.seq);
     json_close_array(w);
 }
 
@@ -80,7 +80,7 @@ static void put_have(struct json_writer *w, const struct stream *s,
 
     json_key_object(w, "have");
     for (size_t i = 0; i < DIGEST_BUCKETS && written < DIGEST_ANSWER_BUCKETS; i++) {
-        const struct member *m;
+        const struct report *report;
         char key[8];
 
         if (edge_sums[i] == local_sums[i])
@@ -88,9 +88,9 @@ static void put_have(struct json_writer *w, const struct stream *s,
         written++;
         (void)snprintf(key, sizeof(key), "%zu", i);
         json_key_array(w, key);
-        TAILQ_FOREACH (m, &s->members, stream_link) {
-            if (m->s.firing && m->fp % DIGEST_BUCKETS == i)
-                put_member(w, m);
+        TAILQ_FOREACH (report, &s->reports, stream_link) {
+            if (report->s.firing && report->fp % DIGEST_BUCKETS == i)
+                put_report(w, report);
         }
         json_close_array(w);
     }

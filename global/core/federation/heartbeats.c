@@ -218,7 +218,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             rosters_on_heartbeat(g, s, body);
             orphans_read_answers(g, s, body, out);
-            members_review_site(g, s->site, out);
+            reports_review_site(g, s->site, out);
             standby_on_progress(g, s, out);
             if (!had_duty && s->site->duty) {
                 standby_apply_acks(g, s->site,

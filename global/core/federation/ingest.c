@@ -41,7 +41,7 @@ struct ingest {
 struct batch_row {
     const struct row_kind *kind;
     uint64_t fp;
-    struct member_state state;
+    struct report_state state;
     /* The version under which the edge originally sent this row, if it is resending the row after
      * its database lost data. Both are 0 otherwise. */
     uint64_t was_epoch, was_seq;
@@ -51,7 +51,7 @@ struct batch_row {
 static bool apply_episode(struct global *g, struct stream *s, const struct batch_row *row,
                           struct out *out)
 {
-    return member_apply(g, s, row->fp, &row->state, out);
+    return report_apply(g, s, row->fp, &row->state, out);
 }
 
 static bool apply_probe(struct global *g, struct stream *s, const struct batch_row *row,
@@ -82,7 +82,7 @@ struct batch {
     size_t voids_n;
     /* Sequence number of the first row of an unknown kind, or 0 if there is none. */
     uint64_t unknown_seq;
-    struct member_row_limits limits;
+    struct report_row_limits limits;
 };
 
 /* ---- parsing and validation ---- */
@@ -139,7 +139,7 @@ static int read_row(const struct json_view *o, struct str site, struct arena *a,
     }
     if (JSON_GET(o, err, INTO("fp", &fp), INTO("was_epoch", &row->was_epoch),
                  INTO("was_seq", &row->was_seq), INTO_OBJECT("report", &row->report)) < 0 ||
-        member_row_read(o, site, a, &row->state, &b->limits, err) < 0)
+        report_row_read(o, site, a, &row->state, &b->limits, err) < 0)
         return -EINVAL;
     if (!str_to_hex_u64(fp, &row->fp))
         return err_set(err, -EINVAL, "fp: must be 16 hexadecimal digits");
@@ -256,7 +256,7 @@ static bool advance_position(const struct batch *b, struct stream_position *at)
 }
 
 /* Returns whether the position shows that the row was already received. Other duplicates are
- * detected by the member's version when the row is applied. */
+ * detected by the report's version when the row is applied. */
 static bool was_received(const struct stream_position *at, uint64_t seq)
 {
     if (seq <= at->cursor)
@@ -279,24 +279,24 @@ static void note_duplicate(struct global *g, const struct stream *s, const struc
                                          .seq = row->state.seq});
 }
 
-/* Returns whether the member table has room for the batch. Normally only firing alerts count toward
- * the limit. A resolved row may free space itself or precede rows that do, and resolved members are
+/* Returns whether the report table has room for the batch. Normally only firing alerts count toward
+ * the limit. A resolved row may free space itself or precede rows that do, and resolved reports are
  * evicted as soon as the table fills up. */
 static bool has_room_for(const struct global *g, const struct stream *s, const struct batch *b)
 {
-    size_t limit = node_context(g)->limits.members_max, added = 0, firing = 0;
+    size_t limit = node_context(g)->limits.reports_max, added = 0, firing = 0;
 
-    if (member_count(g) + b->rows_n <= limit)
+    if (report_count(g) + b->rows_n <= limit)
         return true;
-    /* Resolved members cannot be evicted while another edge reports their alert as firing. If the
-     * table has grown this far, reject new resolved members too. */
-    if (member_count(g) > 2 * limit + BATCH_ROWS_MAX)
+    /* Resolved reports cannot be evicted while another edge reports their alert as firing. If the
+     * table has grown this far, reject new resolved reports too. */
+    if (report_count(g) > 2 * limit + BATCH_ROWS_MAX)
         limit = 0;
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
 
         added += row->kind->apply == apply_episode && (row->state.firing || limit == 0) &&
-                 member_find(s, row->fp) == NULL;
+                 report_find(s, row->fp) == NULL;
     }
     for (const struct stream *it = stream_first(g); it != NULL && added > 0; it = stream_next(it))
         firing += it->firing_n;
@@ -361,16 +361,16 @@ static void job_free(struct ingest_job *j)
 static bool is_outdated_resend(const struct global *g, struct stream *s,
                                const struct batch_row *row, struct arena *a)
 {
-    const struct member *m;
-    struct member reported = {.stream = s, .fp = row->fp, .s = row->state};
+    const struct report *report;
+    struct report reported = {.stream = s, .fp = row->fp, .s = row->state};
 
     if (row->was_epoch == 0 || !row->state.firing)
         return false;
-    m = member_find(s, row->fp);
-    if (m != NULL && m->s.firing)
+    report = report_find(s, row->fp);
+    if (report != NULL && report->s.firing)
         return false;
-    if (m != NULL &&
-        (m->s.epoch != row->was_epoch ? m->s.epoch > row->was_epoch : m->s.seq > row->was_seq))
+    if (report != NULL && (report->s.epoch != row->was_epoch ? report->s.epoch > row->was_epoch
+                                                             : report->s.seq > row->was_seq))
         return true;
     return row->kind->apply == apply_episode && incident_ended_since(g, &reported, a);
 }
@@ -393,8 +393,8 @@ static bool apply_slice(struct global *g, const struct engine_request *r, struct
         return false;
     }
     if (!has_room_for(g, s, b)) {
-        members_note_change(g); /* Make lifecycle/retention.c try again to evict members. */
-        global_reject(g, out, r, REJECTED_TOO_MANY_MEMBERS, 503, NULL);
+        reports_note_change(g); /* Make lifecycle/retention.c try again to evict reports. */
+        global_reject(g, out, r, REJECTED_TOO_MANY_REPORTS, 503, NULL);
         return false;
     }
     s->settled = b->settled;
@@ -413,7 +413,7 @@ static bool apply_slice(struct global *g, const struct engine_request *r, struct
         else
             note_duplicate(g, s, row, STR_EMPTY, out);
     }
-    members_review_site(g, s->site, out);
+    reports_review_site(g, s->site, out);
     return true;
 }
 
@@ -529,7 +529,7 @@ void ingest_free(struct global *g)
 static bool is_history(const struct global *g, const struct stream *s, const struct relay_row *row)
 {
     return !row->state.firing && row->state.resolved_age_ms >= node_config(g)->reopen_window_ms &&
-           member_find(s, row->fp) == NULL;
+           report_find(s, row->fp) == NULL;
 }
 
 bool ingest_relayed(struct global *g, struct stream *s, const struct relay_stream *from,
@@ -551,7 +551,7 @@ bool ingest_relayed(struct global *g, struct stream *s, const struct relay_strea
     }
     if (!has_room) {
         node_modules(g)->federation_counts->relays_deferred++;
-        members_note_change(g);
+        reports_note_change(g);
     } else if (from->epoch != before.epoch ? from->epoch > before.epoch
                                            : from->cursor > before.cursor) {
         s->relayed = (struct stream_position){.epoch = from->epoch, .cursor = from->cursor};

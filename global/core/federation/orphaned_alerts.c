@@ -16,21 +16,21 @@ static bool is_absent_peer(const struct stream *other, const struct stream *s)
     return other->firing_n > 0 && !stream_connected(other) && stream_same_group(other, s);
 }
 
-static bool is_orphaned(const struct member *m, const struct stream *s)
+static bool is_orphaned(const struct report *report, const struct stream *s)
 {
-    const struct member *same = member_find(s, m->fp);
+    const struct report *same = report_find(s, report->fp);
 
-    return m->holds_open && m->incident != NULL && (same == NULL || !same->s.firing);
+    return report->holds_open && report->incident != NULL && (same == NULL || !same->s.firing);
 }
 
-/* Returns the age of a sender's resolve that the member's edge missed while it was away, or -1. */
-static int64_t missed_resolve_age_ms(const struct global *g, const struct member *m)
+/* Returns the age of a sender's resolve that the report's edge missed while it was away, or -1. */
+static int64_t missed_resolve_age_ms(const struct global *g, const struct report *report)
 {
-    if (!m->s.firing || m->holds_open || !member_is_from_sender(m))
+    if (!report->s.firing || report->holds_open || !report_is_from_sender(report))
         return -1;
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
         if (!same->s.firing && same->s.ends_wall_ms > 0 &&
-            same->s.ends_wall_ms == m->ended_elsewhere_wall_ms)
+            same->s.ends_wall_ms == report->ended_elsewhere_wall_ms)
             return node_now(g).wall_ms - min_i64(same->s.ends_wall_ms, same->changed_wall_ms);
     }
     return -1;
@@ -42,22 +42,22 @@ void orphans_ask(const struct global *g, const struct stream *s, struct json_wri
     size_t n = 0;
 
     TAILQ_FOREACH (other, &s->site->streams, site_link) {
-        const struct member *m =
+        const struct report *report =
             is_absent_peer(other, s) || (other == s && s->catch_up_until_mono_ms != 0)
-                ? TAILQ_FIRST(&other->members)
+                ? TAILQ_FIRST(&other->reports)
                 : NULL;
 
-        for (; m != NULL && n < ORPHANED_ALERTS_MAX && w->out->n < LIST_BYTES_MAX;
-             m = TAILQ_NEXT(m, stream_link)) {
-            int64_t ago_ms = other == s ? missed_resolve_age_ms(g, m) : -1;
+        for (; report != NULL && n < ORPHANED_ALERTS_MAX && w->out->n < LIST_BYTES_MAX;
+             report = TAILQ_NEXT(report, stream_link)) {
+            int64_t ago_ms = other == s ? missed_resolve_age_ms(g, report) : -1;
 
-            if (ago_ms < 0 && !is_orphaned(m, s))
+            if (ago_ms < 0 && !is_orphaned(report, s))
                 continue;
             if (n++ == 0)
                 json_key_array(w, "orphaned");
             json_open_object(w);
-            JSON_PUT(w, KV_HEX("fp", m->fp), KV("ended_ago_ms", ago_ms));
-            labels_put_json(w, "labels", m->s.labels);
+            JSON_PUT(w, KV_HEX("fp", report->fp), KV("ended_ago_ms", ago_ms));
+            labels_put_json(w, "labels", report->s.labels);
             json_close_object(w);
         }
     }
@@ -65,22 +65,22 @@ void orphans_ask(const struct global *g, const struct stream *s, struct json_wri
         json_close_array(w);
 }
 
-static void apply_answer(struct global *g, struct member *m, int64_t silenced_ms,
+static void apply_answer(struct global *g, struct report *report, int64_t silenced_ms,
                          int64_t resolved_ago_ms, struct out *out)
 {
     struct now now = node_now(g);
 
     /* The edge's copies of global silences follow the labels, and not a reassignment. */
-    if (m->incident->owner.run == 0)
-        m->peer_silence_ends_mono_ms =
+    if (report->incident->owner.run == 0)
+        report->peer_silence_ends_mono_ms =
             now.mono_ms + clamp_i64(silenced_ms, 0, ORPHAN_SILENCE_MAX_MS);
     if (silenced_ms > 0)
-        stream_revise(g, m->stream);
+        stream_revise(g, report->stream);
     /* While the other edge was connected, it may have accepted a trigger that changed no report. */
-    if (resolved_ago_ms >= 0 && resolved_ago_ms < now.wall_ms - m->changed_wall_ms &&
-        (m->stream->last_heard_mono_ms < 0 ||
-         resolved_ago_ms < now.mono_ms - m->stream->last_heard_mono_ms))
-        report_ended_elsewhere(g, m, now.wall_ms - resolved_ago_ms, out);
+    if (resolved_ago_ms >= 0 && resolved_ago_ms < now.wall_ms - report->changed_wall_ms &&
+        (report->stream->last_heard_mono_ms < 0 ||
+         resolved_ago_ms < now.mono_ms - report->stream->last_heard_mono_ms))
+        report_ended_elsewhere(g, report, now.wall_ms - resolved_ago_ms, out);
 }
 
 void orphans_read_answers(struct global *g, const struct stream *s,
@@ -102,13 +102,13 @@ void orphans_read_answers(struct global *g, const struct stream *s,
             !str_to_hex_u64(text, &fp))
             continue;
         TAILQ_FOREACH (other, &s->site->streams, site_link) {
-            struct member *m = is_absent_peer(other, s) ? member_find(other, fp) : NULL;
+            struct report *report = is_absent_peer(other, s) ? report_find(other, fp) : NULL;
 
-            if (m == NULL)
+            if (report == NULL)
                 continue;
-            m->peer_silence_ends_mono_ms = 0;
-            if (is_orphaned(m, s))
-                apply_answer(g, m, for_ms, ago_ms, out);
+            report->peer_silence_ends_mono_ms = 0;
+            if (is_orphaned(report, s))
+                apply_answer(g, report, for_ms, ago_ms, out);
         }
     }
 }

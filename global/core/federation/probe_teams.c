@@ -10,14 +10,14 @@ static struct labels *newest_alerts(const struct global_config *c, const struct 
                                     struct arena *a)
 {
     struct labels *newest = ARENA_ARRAY(a, struct labels, c->teams_n);
-    const struct member *m;
+    const struct report *report;
     size_t left = 0;
 
-    TAILQ_FOREACH (m, &s->members, stream_link)
+    TAILQ_FOREACH (report, &s->reports, stream_link)
         left++;
-    TAILQ_FOREACH (m, &s->members, stream_link) {
-        if (left-- <= PATH_ALERTS_MAX && labels_copy_bytes(m->s.labels) <= KIB(2))
-            newest[team_owner(c, m->s.labels)->rank] = m->s.labels;
+    TAILQ_FOREACH (report, &s->reports, stream_link) {
+        if (left-- <= PATH_ALERTS_MAX && labels_copy_bytes(report->s.labels) <= KIB(2))
+            newest[team_owner(c, report->s.labels)->rank] = report->s.labels;
     }
     return newest;
 }

@@ -49,7 +49,7 @@ static const struct json_field stream_fields[] = {
     JSON_FIELD(struct relay_stream, "cursor", cursor, .optional = true),
 };
 
-/* The fields of a row that member_row_read does not read. */
+/* The fields of a row that report_row_read does not read. */
 static const struct json_field row_fields[] = {
     JSON_FIELD_HEX(struct relay_row, "fp", fp),
     JSON_FIELD(struct relay_row, "epoch", state.epoch),
@@ -78,11 +78,11 @@ void relay_request_write(struct buf *b, const struct relay_request *r)
 
 static void write_row(struct json_writer *w, const struct relay_row *row)
 {
-    const struct member_state *s = &row->state;
+    const struct report_state *s = &row->state;
 
     json_open_object(w);
     JSON_PUT_FIELDS(w, row_fields, row);
-    member_row_write(w, s);
+    report_row_write(w, s);
     JSON_PUT(w, KV("age_ms", s->age_ms), KV("resolved_age_ms", s->resolved_age_ms),
              KV("gap_ms", s->gap_ms), KV("first_episode", s->first_episode),
              kv_bool("gap_in_doubt", s->gap_in_doubt), kv_bool("new_firing", s->new_firing));
@@ -161,7 +161,7 @@ int relay_request_read(struct str text, struct arena *a, struct relay_request *r
 static bool read_row(const struct json_view *o, struct str site, struct arena *a,
                      struct relay_row *ret)
 {
-    if (member_row_read(o, site, a, &ret->state, &(struct member_row_limits){0}, NULL) < 0 ||
+    if (report_row_read(o, site, a, &ret->state, &(struct report_row_limits){0}, NULL) < 0 ||
         JSON_GET_FIELDS(o, row_fields, ret, NULL) < 0)
         return false;
     ret->state.ended_elsewhere_wall_ms = standby_clamp_time(ret->state.ended_elsewhere_wall_ms);

@@ -34,7 +34,7 @@ struct relay_request {
 
 struct relay_row {
     uint64_t fp;
-    struct member_state state;
+    struct report_state state;
 };
 
 /* What the responding node knows about a disconnected edge's alert from other sources (R1). */

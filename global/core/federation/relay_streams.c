@@ -73,28 +73,29 @@ static struct relay_stream describe(const struct global *g, const struct stream 
 }
 
 /* Returns when the firing of a released report ended, or 0 for any other report. */
-static int64_t released_wall_ms(const struct global *g, const struct member *m)
+static int64_t released_wall_ms(const struct global *g, const struct report *report)
 {
-    if (!m->s.firing || m->holds_open)
+    if (!report->s.firing || report->holds_open)
         return 0;
-    return m->ended_elsewhere_wall_ms > 0 ? m->ended_elsewhere_wall_ms : node_now(g).wall_ms;
+    return report->ended_elsewhere_wall_ms > 0 ? report->ended_elsewhere_wall_ms
+                                               : node_now(g).wall_ms;
 }
 
-static struct relay_row row_of(const struct global *g, const struct member *m)
+static struct relay_row row_of(const struct global *g, const struct report *report)
 {
-    struct relay_row row = {.fp = m->fp, .state = m->s};
+    struct relay_row row = {.fp = report->fp, .state = report->s};
 
-    row.state.age_ms = node_now(g).mono_ms - m->firing.episode.from_mono_ms;
+    row.state.age_ms = node_now(g).mono_ms - report->firing.episode.from_mono_ms;
     row.state.resolved_age_ms =
-        m->s.firing ? -1 : node_now(g).mono_ms - m->firing.episode.to_mono_ms;
-    row.state.ended_elsewhere_wall_ms = released_wall_ms(g, m);
+        report->s.firing ? -1 : node_now(g).mono_ms - report->firing.episode.to_mono_ms;
+    row.state.ended_elsewhere_wall_ms = released_wall_ms(g, report);
     return row;
 }
 
 static int by_version(const void *a, const void *b)
 {
-    const struct member *x = *(const struct member *const *)a,
-                        *y = *(const struct member *const *)b;
+    const struct report *x = *(const struct report *const *)a,
+                        *y = *(const struct report *const *)b;
 
     return episode_id_cmp((struct episode_id){x->s.epoch, x->s.seq},
                           (struct episode_id){y->s.epoch, y->s.seq});
@@ -117,15 +118,16 @@ static void add_rows(const struct global *g, const struct stream *s,
                      const struct relay_cursor *after, struct contents *c, struct relay_stream *ret)
 {
     struct {
-        const struct member **v;
+        const struct report **v;
         size_t n, cap;
     } changed = {0};
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &s->members, stream_link) {
+    TAILQ_FOREACH (report, &s->reports, stream_link) {
         /* An alert with the epoch 0 was moved here from another stream. */
-        if (m->s.epoch > 0 && is_after(m->s.epoch, m->s.seq, after->epoch, after->cursor))
-            *VEC_PUSH(&changed) = m;
+        if (report->s.epoch > 0 &&
+            is_after(report->s.epoch, report->s.seq, after->epoch, after->cursor))
+            *VEC_PUSH(&changed) = report;
     }
     if (changed.n > 0)
         qsort(changed.v, changed.n, sizeof(void *), by_version);
@@ -136,10 +138,10 @@ static void add_rows(const struct global *g, const struct stream *s,
     }
     ret->epoch = stream_known(s)->epoch;
     ret->cursor = stream_known(s)->cursor;
-    m = ret->rows_n < changed.n ? changed.v[ret->rows_n] : NULL;
-    if (m != NULL && !is_after(m->s.epoch, m->s.seq, ret->epoch, ret->cursor)) {
-        ret->epoch = m->s.epoch;
-        ret->cursor = m->s.seq - 1;
+    report = ret->rows_n < changed.n ? changed.v[ret->rows_n] : NULL;
+    if (report != NULL && !is_after(report->s.epoch, report->s.seq, ret->epoch, ret->cursor)) {
+        ret->epoch = report->s.epoch;
+        ret->cursor = report->s.seq - 1;
     }
     VEC_CLEAR(&changed);
 }
@@ -147,13 +149,13 @@ static void add_rows(const struct global *g, const struct stream *s,
 static void add_overrides(const struct global *g, const struct stream *s, struct contents *c,
                           struct relay_stream *ret)
 {
-    const struct member *m;
+    const struct report *report;
 
     ret->overrides = &c->overrides[c->overrides_n];
-    TAILQ_FOREACH (m, &s->members, stream_link) {
+    TAILQ_FOREACH (report, &s->reports, stream_link) {
         const struct relay_override o = {
-            m->fp, m->s.epoch, m->s.seq, released_wall_ms(g, m),
-            max_i64(0, m->peer_silence_ends_mono_ms - node_now(g).mono_ms)};
+            report->fp, report->s.epoch, report->s.seq, released_wall_ms(g, report),
+            max_i64(0, report->peer_silence_ends_mono_ms - node_now(g).mono_ms)};
 
         if ((o.ended_wall_ms > 0 || o.silenced_ms > 0) && c->overrides_n < RELAY_OVERRIDES_MAX) {
             c->overrides[c->overrides_n++] = o;
@@ -225,14 +227,15 @@ static void apply_contact(struct global *g, struct stream *s, const struct relay
 static void apply_override(struct global *g, const struct stream *s, const struct relay_override *o,
                            struct out *out)
 {
-    struct member *m = member_find(s, o->fp);
+    struct report *report = report_find(s, o->fp);
 
-    if (m == NULL || !m->holds_open || m->s.epoch != o->epoch || m->s.seq != o->seq)
+    if (report == NULL || !report->holds_open || report->s.epoch != o->epoch ||
+        report->s.seq != o->seq)
         return;
-    m->peer_silence_ends_mono_ms =
+    report->peer_silence_ends_mono_ms =
         node_now(g).mono_ms + clamp_i64(o->silenced_ms, 0, ORPHAN_SILENCE_MAX_MS);
     if (o->ended_wall_ms > 0)
-        report_ended_elsewhere(g, m, o->ended_wall_ms, out);
+        report_ended_elsewhere(g, report, o->ended_wall_ms, out);
 }
 
 bool relay_apply(struct global *g, const struct relay_stream *from, struct out *out)
@@ -251,6 +254,6 @@ bool relay_apply(struct global *g, const struct relay_stream *from, struct out *
                 KV("site", s->site->name));
     for (size_t n = 0; n < from->overrides_n && !stream_connected(s); n++)
         apply_override(g, s, &from->overrides[n], out);
-    members_review_site(g, s->site, out);
+    reports_review_site(g, s->site, out);
     return has_room;
 }

@@ -20,40 +20,42 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
 }
 
 /* M3: a snooze also covers the later firings of its alerts. */
-static bool is_snoozed(const struct ack *a, const struct member *m)
+static bool is_snoozed(const struct ack *a, const struct report *report)
 {
-    const struct firing f = member_firing(m);
+    const struct firing f = report_firing(report);
     bool lists_all = a->firings.listed.n > 0 && a->firings.listed.n < LISTED_EPISODES_MAX &&
                      a->firings.listed.n >= a->alerts.n;
 
     if (firing_set_lists_alert(&a->firings, f.alert) || ack_lists_alert(a, f.alert))
         return true;
     return !lists_all && firing_set_rows_apply(&a->firings, &f) &&
-           stream_cursors_has(&a->firings.rows, m->stream->uuid, m->joined.epoch,
-                              m->joined.episode);
+           stream_cursors_has(&a->firings.rows, report->stream->uuid, report->joined.epoch,
+                              report->joined.episode);
 }
 
 static bool covers(const struct global *g, const struct incident *i, const struct ack *a,
-                   const struct member *m)
+                   const struct report *report)
 {
     if (ack_coverage_is_total(i, a))
         return true;
     /* A snooze stays in the list after its end if only the alerts of other answers are firing. */
-    if (a->snooze_ms > 0 && m->firing.began_mono_ms < ack_snooze_end_mono(a) && is_snoozed(a, m))
+    if (a->snooze_ms > 0 && report->firing.began_mono_ms < ack_snooze_end_mono(a) &&
+        is_snoozed(a, report))
         return true;
-    return !a->lapsed && (member_is_in_set(g, m, &a->firings) || older_ack_covers(g, a, m));
+    return !a->lapsed &&
+           (report_is_in_set(g, report, &a->firings) || older_ack_covers(g, a, report));
 }
 
 /* Without a snooze, all acks end together, so the first one that covers the alert stands for all.
  */
 static uint64_t covering_acks(const struct global *g, const struct incident *i,
-                              const struct member *m)
+                              const struct report *report)
 {
     bool has_snooze = ack_list_has_snooze(&i->acks);
     uint64_t ret = 0;
 
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (a->revoked || !covers(g, i, a, m))
+        if (a->revoked || !covers(g, i, a, report))
             continue;
         if (!has_snooze)
             return ACKS_ALL;
@@ -62,115 +64,119 @@ static uint64_t covering_acks(const struct global *g, const struct incident *i,
     return ret;
 }
 
-static void set_covered(struct incident *i, struct member *m, uint64_t acks)
+static void set_covered(struct incident *i, struct report *report, uint64_t acks)
 {
-    ack_list_count_firing(&i->acks, m->answers, -1);
-    m->covered = acks != 0;
-    m->answers = (struct firing_answers){.acks = m->holds_open ? acks : 0,
-                                         .is_suppressed = member_suppressed(m)};
-    ack_list_count_firing(&i->acks, m->answers, 1);
-    firing_index_rehash(i, m);
+    ack_list_count_firing(&i->acks, report->answers, -1);
+    report->covered = acks != 0;
+    report->answers = (struct firing_answers){.acks = report->holds_open ? acks : 0,
+                                              .is_suppressed = report_suppressed(report)};
+    ack_list_count_firing(&i->acks, report->answers, 1);
+    firing_index_rehash(i, report);
 }
 
-bool member_is_in_gap(const struct global *g, const struct incident *i, const struct member *m)
+bool report_is_in_gap(const struct global *g, const struct incident *i, const struct report *report)
 {
-    return !m->s.firing && m->gaps >= i->ends.notified &&
-           node_now(g).mono_ms - m->firing.episode.to_mono_ms < node_config(g)->reopen_window_ms;
+    return !report->s.firing && report->gaps >= i->ends.notified &&
+           node_now(g).mono_ms - report->firing.episode.to_mono_ms <
+               node_config(g)->reopen_window_ms;
 }
 
 bool ack_coverage_lacks_any(const struct global *g, const struct incident *i,
                             const struct firing_set *firings, bool counts_suppressed)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->covered || !(m->holds_open || member_is_in_gap(g, i, m)))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->covered || !(report->holds_open || report_is_in_gap(g, i, report)))
             continue;
-        if ((counts_suppressed || !member_is_left_out(m)) && member_is_in_set(g, m, firings))
+        if ((counts_suppressed || !report_is_left_out(report)) &&
+            report_is_in_set(g, report, firings))
             return true;
     }
     return false;
 }
 
-int64_t new_alert_since_mono(const struct global *g, const struct member *m)
+int64_t new_alert_since_mono(const struct global *g, const struct report *report)
 {
     return max_i64(1, node_now(g).mono_ms -
-                          min_i64(member_backlog_ms(m), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
+                          min_i64(report_backlog_ms(report), NEW_ALERTS_WAIT_MS - CATCH_UP_MS));
 }
 
-void new_alert_begin_wait(const struct global *g, const struct member *m, int64_t *firing_ms,
+void new_alert_begin_wait(const struct global *g, const struct report *report, int64_t *firing_ms,
                           int64_t *incident_ms)
 {
     if (*firing_ms == 0)
-        *firing_ms = new_alert_since_mono(g, m);
+        *firing_ms = new_alert_since_mono(g, report);
     *incident_ms = *incident_ms != 0 ? min_i64(*incident_ms, *firing_ms) : *firing_ms;
 }
 
-/* Counts the member among the incident's new alerts, or stops counting it. */
-static void set_new(struct incident *i, struct member *m, bool is_new)
+/* Counts the report among the incident's new alerts, or stops counting it. */
+static void set_new(struct incident *i, struct report *report, bool is_new)
 {
-    i->new_alerts.n += (size_t)is_new - m->new_alerts;
-    m->new_alerts = is_new;
+    i->new_alerts.n += (size_t)is_new - report->new_alerts;
+    report->new_alerts = is_new;
     if (i->new_alerts.n == 0)
         i->new_alerts.since_mono_ms = 0;
 }
 
-static void update_member(struct global *g, struct incident *i, struct member *m)
+static void update_report(struct global *g, struct incident *i, struct report *report)
 {
     bool needs_page;
 
-    set_covered(i, m, covering_acks(g, i, m));
-    needs_page = !m->covered && !member_suppressed(m) && incident_has_ack(i);
+    set_covered(i, report, covering_acks(g, i, report));
+    needs_page = !report->covered && !report_suppressed(report) && incident_has_ack(i);
     if (!needs_page)
-        m->firing.uncovered_mono_ms = 0;
-    else if (m->holds_open && !m->new_alerts)
-        new_alert_begin_wait(g, m, &m->firing.uncovered_mono_ms, &i->new_alerts.since_mono_ms);
-    set_new(i, m, needs_page && m->holds_open);
+        report->firing.uncovered_mono_ms = 0;
+    else if (report->holds_open && !report->new_alerts)
+        new_alert_begin_wait(g, report, &report->firing.uncovered_mono_ms,
+                             &i->new_alerts.since_mono_ms);
+    set_new(i, report, needs_page && report->holds_open);
 }
 
-void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m)
+void ack_coverage_update_report(struct global *g, struct incident *i, struct report *report)
 {
     /* An ack can arrive before the episode that it was given for. */
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (a->outlived && !a->revoked && member_rules_out_gap(m) &&
-            member_episode_is_in_set(m, &a->firings))
+        if (a->outlived && !a->revoked && report_rules_out_gap(report) &&
+            report_episode_is_in_set(report, &a->firings))
             facts_age_answer(&i->facts, a, false, false);
     }
-    update_member(g, i, m);
-    for (struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
+    update_report(g, i, report);
+    for (struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (p->incident == i && !p->covered)
-            update_member(g, i, p);
+            update_report(g, i, p);
     }
 }
 
-void ack_coverage_leave(struct member *m)
+void ack_coverage_leave(struct report *report)
 {
-    set_covered(m->incident, m, 0);
-    set_new(m->incident, m, false);
+    set_covered(report->incident, report, 0);
+    set_new(report->incident, report, false);
 }
 
 void ack_coverage_review(struct global *g, struct incident *i)
 {
-    struct member *m;
+    struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link)
-        update_member(g, i, m);
+    TAILQ_FOREACH (report, &i->reports, incident_link)
+        update_report(g, i, report);
 }
 
-void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
-                      uint64_t episode)
+void incident_on_heir(struct global *g, struct report *report, const struct stream *heir,
+                      uint64_t epoch, uint64_t episode)
 {
-    struct incident *i = m->incident;
+    struct incident *i = report->incident;
     struct firing_set inherited = {0};
 
     if (i == NULL)
         return;
     stream_cursors_add_row(&inherited.rows, str_from(heir->uuid), epoch, episode);
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (member_is_in_set(g, m, &a->firings))
+        if (report_is_in_set(g, report, &a->firings))
             (void)facts_extend_answer(&i->facts, a, &inherited);
     }
-    if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+    if (stream_cursors_has(&i->notified_known, report->stream->uuid, report->joined.epoch,
+                           report->joined.episode))
         facts_add_known_rows(&i->facts, &inherited.rows);
     firing_set_clear(&inherited);
     incident_changed(g, i);
@@ -178,10 +184,10 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
 
 bool ack_coverage_is_complete(const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered && !member_is_bystander(m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!report->covered && !report_is_bystander(report))
             return false;
     }
     return true;
@@ -189,12 +195,12 @@ bool ack_coverage_is_complete(const struct incident *i)
 
 size_t ack_coverage_uncovered_count(const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
     size_t n = 0;
 
     if (i->new_alerts.n == 0)
         return 0;
-    TAILQ_FOREACH (m, &i->members, incident_link)
-        n += m->new_alerts && !member_is_duplicate(m, i);
+    TAILQ_FOREACH (report, &i->reports, incident_link)
+        n += report->new_alerts && !report_is_duplicate(report, i);
     return n;
 }

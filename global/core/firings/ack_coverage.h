@@ -16,14 +16,14 @@
 struct ack;
 struct global;
 struct incident;
-struct member;
+struct report;
 struct stream;
 
-/* Clears the member's coverage state. Call it before the member leaves its incident. */
-void ack_coverage_leave(struct member *m);
-/* Updates the coverage of a member that has joined the incident or changed. */
-void ack_coverage_update_member(struct global *g, struct incident *i, struct member *m);
-/* Recomputes the coverage of all members. Call it when the incident's acks or its rule have
+/* Clears the report's coverage state. Call it before the report leaves its incident. */
+void ack_coverage_leave(struct report *report);
+/* Updates the coverage of a report that has joined the incident or changed. */
+void ack_coverage_update_report(struct global *g, struct incident *i, struct report *report);
+/* Recomputes the coverage of all reports. Call it when the incident's acks or its rule have
  * changed. */
 void ack_coverage_review(struct global *g, struct incident *i);
 
@@ -31,16 +31,17 @@ void ack_coverage_review(struct global *g, struct incident *i);
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
 /* Returns whether the alert has resolved, but would continue its firing if it returned (M1). */
-bool member_is_in_gap(const struct global *g, const struct incident *i, const struct member *m);
+bool report_is_in_gap(const struct global *g, const struct incident *i,
+                      const struct report *report);
 /* Returns whether any of the firings is unanswered, including those that are in a gap. */
 bool ack_coverage_lacks_any(const struct global *g, const struct incident *i,
                             const struct firing_set *firings, bool counts_suppressed);
 
 /* Returns when the wait of NEW_ALERTS_WAIT_MS begins for an alert that has just become new. */
-int64_t new_alert_since_mono(const struct global *g, const struct member *m);
-/* Begins or continues that wait for the member's firing, and for its incident, which follows the
+int64_t new_alert_since_mono(const struct global *g, const struct report *report);
+/* Begins or continues that wait for the report's firing, and for its incident, which follows the
  * firing that has waited longest. */
-void new_alert_begin_wait(const struct global *g, const struct member *m, int64_t *firing_ms,
+void new_alert_begin_wait(const struct global *g, const struct report *report, int64_t *firing_ms,
                           int64_t *incident_ms);
 /* Returns whether the acks cover all firing alerts, including the suppressed ones other than
  * bystanders. */
@@ -49,8 +50,8 @@ bool ack_coverage_is_complete(const struct incident *i);
  * report counts once. */
 size_t ack_coverage_uncovered_count(const struct incident *i);
 
-/* Transfers the state of member `m` to the given episode of stream `heir`, which continues the same
- * alert. If `m` was acknowledged or paged for, that episode counts as acknowledged or paged for
- * too. Called just before the stream of `m` is evicted. */
-void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
-                      uint64_t episode);
+/* Transfers the state of report `report` to the given episode of stream `heir`, which continues the
+ * same alert. If `report` was acknowledged or paged for, that episode counts as acknowledged or
+ * paged for too. Called just before the stream of `report` is evicted. */
+void incident_on_heir(struct global *g, struct report *report, const struct stream *heir,
+                      uint64_t epoch, uint64_t episode);

@@ -9,61 +9,62 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
-bool member_rules_out_gap(const struct member *m)
+bool report_rules_out_gap(const struct report *report)
 {
-    return m->holds_open && !member_is_bystander(m) && !m->suppression.spans_gap;
+    return report->holds_open && !report_is_bystander(report) && !report->suppression.spans_gap;
 }
 
 /* A set with an episode that is still firing is newer than every gap, even if its node had not
  * learned of them. */
 static bool has_firing_episode(const struct incident *i, const struct firing_set *s)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!member_rules_out_gap(m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!report_rules_out_gap(report))
             continue;
-        if (member_episode_is_in_set(m, s) && !member_is_contradicted(m) &&
-            (m->stream->unreachable_pager[0] == '\0' || i->firing_sites.n == 1))
+        if (report_episode_is_in_set(report, s) && !report_is_contradicted(report) &&
+            (report->stream->unreachable_pager[0] == '\0' || i->firing_sites.n == 1))
             return true;
     }
     return false;
 }
 
-static bool ends_show_start(const struct incident *i, const struct member *m)
+static bool ends_show_start(const struct incident *i, const struct report *report)
 {
     return i->reopenings.last_wall_ms > incident_end_wall_ms(i) &&
-           is_same_firing(i->reopenings.last_wall_ms, member_start_wall_ms(m));
+           is_same_firing(i->reopenings.last_wall_ms, report_start_wall_ms(report));
 }
 
-bool ends_include(const struct incident *i, const struct member *m)
+bool ends_include(const struct incident *i, const struct report *report)
 {
     /* M9: the end of a suppression has ended the gap, so no row identifies it. */
-    if (m->suppression.spans_gap)
-        return m->incident == i && i->ends.gaps > m->gaps;
+    if (report->suppression.spans_gap)
+        return report->incident == i && i->ends.gaps > report->gaps;
     /* Another node has reopened the incident for this episode, as another edge reported it. */
-    if (i->resolved && ends_show_start(i, m))
+    if (i->resolved && ends_show_start(i, report))
         return true;
-    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
-        if (p->holds_open && p->s.starts_wall_ms == m->s.starts_wall_ms &&
-            p->firing.episode.from_mono_ms > m->firing.previous.to_mono_ms &&
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
+        if (p->holds_open && p->s.starts_wall_ms == report->s.starts_wall_ms &&
+            p->firing.episode.from_mono_ms > report->firing.previous.to_mono_ms &&
             stream_cursors_has(&i->ends.rows, p->stream->uuid, p->s.epoch, p->firing.last.episode))
             return true;
     }
-    return stream_cursors_has(&i->ends.rows, m->stream->uuid, m->s.epoch, m->firing.last.episode);
+    return stream_cursors_has(&i->ends.rows, report->stream->uuid, report->s.epoch,
+                              report->firing.last.episode);
 }
 
-static bool has_named_alert(const struct incident *i, const struct member *m)
+static bool has_named_alert(const struct incident *i, const struct report *report)
 {
     VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (firing_set_lists_alert(&message->firings, member_firing(m).alert))
+        if (firing_set_lists_alert(&message->firings, report_firing(report).alert))
             return true;
     }
     return false;
 }
 
 /* Returns whether any fact is about an episode that is firing, as any edge has reported it. */
-static bool has_current_facts(const struct incident *i, const struct member *first)
+static bool has_current_facts(const struct incident *i, const struct report *first)
 {
     VEC_EACH (&i->messages, const struct message_fact, message) {
         if (has_firing_episode(i, &message->firings))
@@ -76,35 +77,35 @@ static bool has_current_facts(const struct incident *i, const struct member *fir
 void ends_find_earlier(struct incident *i)
 {
     struct incident_activity *a = &i->activity;
-    const struct member *m = TAILQ_FIRST(&i->members);
+    const struct report *report = TAILQ_FIRST(&i->reports);
 
-    if (!a->may_lack_beginning || m == NULL || (i->at.step < 0 && i->acks.n == 0))
+    if (!a->may_lack_beginning || report == NULL || (i->at.step < 0 && i->acks.n == 0))
         return;
-    if (has_current_facts(i, m))
+    if (has_current_facts(i, report))
         a->may_lack_beginning = false;
     else if (a->mirror_ended_mono_ms != LONG_AGO_MS ||
-             (a->alert_ended_mono_ms != LONG_AGO_MS && has_named_alert(i, m)))
+             (a->alert_ended_mono_ms != LONG_AGO_MS && has_named_alert(i, report)))
         gaps_open_first(i, max_i64(a->mirror_ended_mono_ms, a->alert_ended_mono_ms));
 }
 
 static void begin_firings(const struct global *g, struct incident *i, int64_t after_mono_ms)
 {
-    struct member *m;
+    struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->firing.previous.to_mono_ms < after_mono_ms &&
-            m->firing.episode.from_mono_ms >= after_mono_ms)
-            episodes_begin_firing(m);
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->firing.previous.to_mono_ms < after_mono_ms &&
+            report->firing.episode.from_mono_ms >= after_mono_ms)
+            episodes_begin_firing(report);
         if (i->unnamed_since_mono_ms == 0)
-            i->unnamed_since_mono_ms = new_alert_since_mono(g, m);
+            i->unnamed_since_mono_ms = new_alert_since_mono(g, report);
     }
 }
 
 void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
                  bool notified)
 {
-    const struct member *m = gap->ended_by;
-    bool is_known = m != NULL && ends_include(i, m);
+    const struct report *report = gap->ended_by;
+    bool is_known = report != NULL && ends_include(i, report);
     struct gap_fact fact = {.is_known = is_known,
                             .notified = notified,
                             .ended_wall_ms =
@@ -116,11 +117,11 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
     i->flapping |= notified;
     if (notified)
         begin_firings(g, i, gap->to_mono_ms);
-    if (m != NULL) {
-        fact.stream = str_from(m->stream->uuid);
-        fact.episode = (struct episode_id){m->s.epoch, m->firing.last.episode};
-        if (member_start_wall_ms(m) > incident_end_wall_ms(i))
-            fact.starts_wall_ms = member_start_wall_ms(m);
+    if (report != NULL) {
+        fact.stream = str_from(report->stream->uuid);
+        fact.episode = (struct episode_id){report->s.epoch, report->firing.last.episode};
+        if (report_start_wall_ms(report) > incident_end_wall_ms(i))
+            fact.starts_wall_ms = report_start_wall_ms(report);
     }
     facts_add_gap(&i->facts, &fact);
     VEC_EACH (&i->acks, const struct ack, a) {

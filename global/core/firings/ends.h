@@ -11,10 +11,10 @@
 /* Records a gap, unless another node has done so. `notified` means that it ended the firings. */
 void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
                  bool notified);
-/* Returns whether the member is firing, and its last episode has kept the incident open (M9). */
-bool member_rules_out_gap(const struct member *m);
-/* Returns whether a node has recorded the gap before the member's last episode. */
-bool ends_include(const struct incident *i, const struct member *m);
+/* Returns whether the report is firing, and its last episode has kept the incident open (M9). */
+bool report_rules_out_gap(const struct report *report);
+/* Returns whether a node has recorded the gap before the report's last episode. */
+bool ends_include(const struct incident *i, const struct report *report);
 /* M1: if the facts from other nodes concern only episodes before the one for which this node opened
  * the incident, opens the gap in between. */
 void ends_find_earlier(struct incident *i);

@@ -18,12 +18,12 @@ enum rank {
 };
 
 /* M1: returns whether the alert has timed out, and its sender has resolved it at no edge. */
-static bool has_only_expired(const struct member *m)
+static bool has_only_expired(const struct report *report)
 {
     bool timed_out = false;
 
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        if (same->s.firing || (same != m && same->s.ends_wall_ms < m->s.starts_wall_ms))
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        if (same->s.firing || (same != report && same->s.ends_wall_ms < report->s.starts_wall_ms))
             continue;
         if (str_eq_c(same->s.reason, "explicit"))
             return false;
@@ -32,36 +32,36 @@ static bool has_only_expired(const struct member *m)
     return timed_out;
 }
 
-static enum rank rank_of(const struct member *m)
+static enum rank rank_of(const struct report *report)
 {
-    if (m->holds_open)
-        return member_is_left_out(m) ? RANK_SUPPRESSED
-               : m->covered          ? RANK_ANSWERED
-                                     : RANK_UNANSWERED;
-    if (member_is_bystander(m))
+    if (report->holds_open)
+        return report_is_left_out(report) ? RANK_SUPPRESSED
+               : report->covered          ? RANK_ANSWERED
+                                          : RANK_UNANSWERED;
+    if (report_is_bystander(report))
         return RANK_RESOLVED_BYSTANDER;
-    return has_only_expired(m) ? RANK_EXPIRED : RANK_RESOLVED;
+    return has_only_expired(report) ? RANK_EXPIRED : RANK_RESOLVED;
 }
 
 /* Of two reports of an alert, a message prefers the firing one, and then the one that it lists
  * first. */
-static int compare_reports(const struct member *a, const struct member *b)
+static int compare_reports(const struct report *a, const struct report *b)
 {
     if (a->holds_open != b->holds_open)
         return a->holds_open ? -1 : 1;
     return (int)rank_of(a) - (int)rank_of(b);
 }
 
-/* Returns whether the report of another edge replaces `m`. The earlier stream wins a tie. */
-static bool is_duplicate(const struct member *m)
+/* Returns whether the report of another edge replaces `report`. The earlier stream wins a tie. */
+static bool is_duplicate(const struct report *report)
 {
     bool is_earlier = true;
 
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        is_earlier = is_earlier && same != m;
-        if (same == m || same->incident != m->incident)
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        is_earlier = is_earlier && same != report;
+        if (same == report || same->incident != report->incident)
             continue;
-        int order = compare_reports(same, m);
+        int order = compare_reports(same, report);
 
         if (order < 0 || (order == 0 && is_earlier))
             return true;
@@ -69,17 +69,17 @@ static bool is_duplicate(const struct member *m)
     return false;
 }
 
-static void add_member(struct listed_members *l, const struct member *m)
+static void add_report(struct listed_reports *l, const struct report *report)
 {
     if (l->n < PAGE_ALERTS_MAX)
-        l->v[l->n++] = m;
+        l->v[l->n++] = report;
     l->total++;
 }
 
-static void add_members(struct listed_members *l, const struct listed_members *more)
+static void add_reports(struct listed_reports *l, const struct listed_reports *more)
 {
     for (size_t k = 0; k < more->n; k++)
-        add_member(l, more->v[k]);
+        add_report(l, more->v[k]);
     l->total += more->total - more->n;
 }
 
@@ -89,19 +89,19 @@ static int compare_site(const void *name, const void *entry)
 }
 
 /* `ranks` has one entry for each site of the incident, with a bit for each rank of its alerts. */
-static void rank_site(const struct incident *i, const struct member *m, enum rank rank,
+static void rank_site(const struct incident *i, const struct report *report, enum rank rank,
                       unsigned *ranks)
 {
     if (i->sites.n == 0)
         return;
     char **site =
-        bsearch(m->stream->site->name, i->sites.v, i->sites.n, sizeof(char *), compare_site);
+        bsearch(report->stream->site->name, i->sites.v, i->sites.n, sizeof(char *), compare_site);
 
     if (site != NULL)
         ranks[site - i->sites.v] |= BIT(rank);
 }
 
-/* A site without members has had alerts that have since resolved, or moved to the next generation.
+/* A site without reports has had alerts that have since resolved, or moved to the next generation.
  */
 static enum rank first_rank(const struct incident *i, unsigned ranks)
 {
@@ -128,11 +128,11 @@ static void list_sites(struct message_subject *s, const struct incident *i, cons
 static struct str title_without_suppressed(const struct incident *i, struct arena *a)
 {
     struct str title = STR_EMPTY;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (rank_of(m) <= RANK_RESOLVED)
-            title = title_with(title, m, a);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (rank_of(report) <= RANK_RESOLVED)
+            title = title_with(title, report, a);
     }
     return title.n > 0 ? title : str_from(i->title);
 }
@@ -140,25 +140,25 @@ static struct str title_without_suppressed(const struct incident *i, struct aren
 struct message_subject message_subject_of(const struct incident *i, enum notice_event event,
                                           struct arena *a)
 {
-    struct listed_members by_rank[RANKS] = {0};
+    struct listed_reports by_rank[RANKS] = {0};
     unsigned *site_ranks = ARENA_ARRAY(a, unsigned, i->sites.n + 1);
     struct message_subject s = {0};
     bool has_suppressed = i->standings.moved > 0;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (is_duplicate(m))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (is_duplicate(report))
             continue;
-        enum rank rank = rank_of(m);
+        enum rank rank = rank_of(report);
 
-        rank_site(i, m, rank, site_ranks);
+        rank_site(i, report, rank, site_ranks);
         has_suppressed |= rank > RANK_RESOLVED;
-        if (m->holds_open || event == NOTICE_RESOLVED)
-            add_member(&by_rank[rank], m);
+        if (report->holds_open || event == NOTICE_RESOLVED)
+            add_report(&by_rank[rank], report);
     }
     s.expired_n = by_rank[RANK_EXPIRED].total;
     for (enum rank rank = 0; rank <= RANK_RESOLVED; rank++)
-        add_members(&s.named, &by_rank[rank]);
+        add_reports(&s.named, &by_rank[rank]);
     if (s.named.n == 0 && (!i->resolved || i->forced)) {
         s.named = by_rank[RANK_SUPPRESSED];
         s.title = arena_str(a, str_from(i->title));
@@ -174,23 +174,23 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
     return s;
 }
 
-struct notice_alert *listed_members_copy(const struct listed_members *l, struct arena *a)
+struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct arena *a)
 {
     struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, l->n);
 
     for (size_t k = 0; k < l->n; k++) {
-        const struct member *m = l->v[k];
-        bool firing = m->holds_open;
+        const struct report *report = l->v[k];
+        bool firing = report->holds_open;
 
-        v[k] = (struct notice_alert){.labels = labels_copy(a, m->s.labels),
-                                     .annotations = labels_copy(a, m->s.annotations),
-                                     .starts_wall_ms = m->s.starts_wall_ms,
-                                     .ends_wall_ms = firing ? WALL_ABSENT : m->s.ends_wall_ms,
+        v[k] = (struct notice_alert){.labels = labels_copy(a, report->s.labels),
+                                     .annotations = labels_copy(a, report->s.annotations),
+                                     .starts_wall_ms = report->s.starts_wall_ms,
+                                     .ends_wall_ms = firing ? WALL_ABSENT : report->s.ends_wall_ms,
                                      .resolved = !firing,
-                                     .suppressed = firing && member_is_left_out(m),
-                                     .expired = !firing && has_only_expired(m),
-                                     .generator_url = arena_str(a, m->s.generator_url),
-                                     .fp = m->fp};
+                                     .suppressed = firing && report_is_left_out(report),
+                                     .expired = !firing && has_only_expired(report),
+                                     .generator_url = arena_str(a, report->s.generator_url),
+                                     .fp = report->fp};
     }
     return v;
 }

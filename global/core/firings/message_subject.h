@@ -9,17 +9,17 @@
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 
 struct incident;
-struct member;
+struct report;
 
-struct listed_members {
-    const struct member *v[PAGE_ALERTS_MAX];
+struct listed_reports {
+    const struct report *v[PAGE_ALERTS_MAX];
     size_t n;
-    size_t total; /* Includes the members that did not fit. */
+    size_t total; /* Includes the reports that did not fit. */
 };
 
-/* An alert that several edges of a site report appears once. The members are borrowed. */
+/* An alert that several edges of a site report appears once. The reports are borrowed. */
 struct message_subject {
-    struct listed_members named, suppressed;
+    struct listed_reports named, suppressed;
     size_t expired_n;
     struct str title;
     const struct str *sites;
@@ -29,5 +29,5 @@ struct message_subject {
 /* The title and the sites are allocated in the arena. */
 struct message_subject message_subject_of(const struct incident *i, enum notice_event event,
                                           struct arena *a);
-/* Copies the alerts, because members can change while a message is in flight. */
-struct notice_alert *listed_members_copy(const struct listed_members *l, struct arena *a);
+/* Copies the alerts, because reports can change while a message is in flight. */
+struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct arena *a);

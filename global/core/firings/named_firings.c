@@ -6,9 +6,9 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
-static bool list_member(struct firing_set *s, const struct member *m)
+static bool list_report(struct firing_set *s, const struct report *report)
 {
-    struct firing f = member_firing(m);
+    struct firing f = report_firing(report);
 
     if (s->listed.n == LISTED_EPISODES_MAX)
         return false;
@@ -16,15 +16,15 @@ static bool list_member(struct firing_set *s, const struct member *m)
     return true;
 }
 
-/* Lists the firing members, and returns whether all of them fit. */
+/* Lists the firing reports, and returns whether all of them fit. */
 static bool list_firing(const struct incident *i, struct firing_set *s)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (s->omits_wall_ms != 0 && member_is_left_out(m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (s->omits_wall_ms != 0 && report_is_left_out(report))
             continue;
-        if (!list_member(s, m))
+        if (!list_report(s, report))
             return false;
     }
     return true;
@@ -121,11 +121,12 @@ void named_record_undelivered(const struct global *g, struct incident *i, const 
 }
 
 /* M9: an answer covers suppressed firings only if the incident has no others. */
-static bool answer_omits(const struct global *g, const struct incident *i, const struct member *m)
+static bool answer_omits(const struct global *g, const struct incident *i,
+                         const struct report *report)
 {
     if (!i->resolved && i->standings.firing[STANDING_UNSUPPRESSED] == 0)
         return false;
-    return member_is_left_out(m) && (m->holds_open || member_is_in_gap(g, i, m));
+    return report_is_left_out(report) && (report->holds_open || report_is_in_gap(g, i, report));
 }
 
 /* Adds the firings of the earlier messages, and returns whether the list has all of them. */
@@ -149,24 +150,24 @@ static bool add_messages(const struct incident *i, struct firing_set *ret)
 
 void named_add_known(const struct global *g, const struct incident *i, struct firing_set *ret)
 {
-    const struct member *m;
+    const struct report *report;
     bool fits;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (answer_omits(g, i, m))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (answer_omits(g, i, report))
             ret->omits_wall_ms = node_now(g).wall_ms;
     }
     fits = list_firing(i, ret);
     fits &= add_messages(i, ret);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (answer_omits(g, i, m))
-            firing_set_unlist(ret, member_firing(m).alert);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (answer_omits(g, i, report))
+            firing_set_unlist(ret, report_firing(report).alert);
     }
     /* An alert counts if any edge reports it as unsuppressed. M3: an answer during a gap counts,
      * even if no page has named that firing. */
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (!answer_omits(g, i, m) && (m->holds_open || member_is_in_gap(g, i, m)))
-            fits &= list_member(ret, m);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (!answer_omits(g, i, report) && (report->holds_open || report_is_in_gap(g, i, report)))
+            fits &= list_report(ret, report);
     }
     /* An older release would take cursors as an answer for the suppressed firings too. */
     if (fits && ret->omits_wall_ms != 0)
@@ -179,97 +180,99 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
 
 /* A step counts too, because it may have had no recipient or have been taken by an older release.
  * It does not count for a firing that only failed messages have listed. */
-bool named_includes(const struct global *g, const struct incident *i, const struct member *m)
+bool named_includes(const struct global *g, const struct incident *i, const struct report *report)
 {
     const struct firing_set stepped = incident_stepped_firings(i);
     bool has_failed = false;
 
     VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (message->gaps < i->ends.notified || !member_is_in_set(g, m, &message->firings))
+        if (message->gaps < i->ends.notified || !report_is_in_set(g, report, &message->firings))
             continue;
         if (!message->failed)
             return true;
         has_failed = true;
     }
-    return i->messages.n == 0 ? member_is_in_set(g, m, &stepped)
-                              : !has_failed && member_episode_is_in_set(m, &stepped);
+    return i->messages.n == 0 ? report_is_in_set(g, report, &stepped)
+                              : !has_failed && report_episode_is_in_set(report, &stepped);
 }
 
-bool named_awaits_page(const struct global *g, const struct incident *i, const struct member *m)
+bool named_awaits_page(const struct global *g, const struct incident *i,
+                       const struct report *report)
 {
-    return !m->covered && !member_suppressed(m) && !named_includes(g, i, m);
+    return !report->covered && !report_suppressed(report) && !named_includes(g, i, report);
 }
 
-void named_note_member(struct global *g, struct incident *i, struct member *m)
+void named_note_report(struct global *g, struct incident *i, struct report *report)
 {
     VEC_EACH (&i->messages, const struct message_fact, message) {
         struct firing_set late = {0};
 
         if (node_now(g).mono_ms >= message->open_until_mono_ms ||
-            member_episode_is_in_set(m, &message->firings))
+            report_episode_is_in_set(report, &message->firings))
             continue;
         late.omits_wall_ms = page_omits_wall_ms(g, i);
-        if (late.omits_wall_ms != 0 && member_is_left_out(m))
+        if (late.omits_wall_ms != 0 && report_is_left_out(report))
             continue;
         if (message->firings.rows.n > 0 || message->firings.listed.n == LISTED_EPISODES_MAX)
-            stream_cursors_add(&late.rows, str_from(m->stream->uuid), &m->stream->at);
+            stream_cursors_add(&late.rows, str_from(report->stream->uuid), &report->stream->at);
         else
-            (void)list_member(&late, m);
+            (void)list_report(&late, report);
         message_facts_extend(&i->messages, message, &late);
         firing_set_clear(&late);
     }
-    if (!named_awaits_page(g, i, m))
+    if (!named_awaits_page(g, i, report))
         return;
-    if (m->firing.unnamed_mono_ms == 0)
+    if (report->firing.unnamed_mono_ms == 0)
         facts_note_new_firing(&i->facts, node_now(g).wall_ms);
-    new_alert_begin_wait(g, m, &m->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);
+    new_alert_begin_wait(g, report, &report->firing.unnamed_mono_ms, &i->unnamed_since_mono_ms);
 }
 
 void named_review(const struct global *g, struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->unnamed_since_mono_ms == 0)
         return;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (named_awaits_page(g, i, m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (named_awaits_page(g, i, report))
             return;
     }
     i->unnamed_since_mono_ms = 0;
 }
 
 /* R1: a silence ends on time, although the sites report its end one after another. */
-static bool stays_suppressed(const struct global *g, const struct member *m)
+static bool stays_suppressed(const struct global *g, const struct report *report)
 {
-    return member_suppressed(m) && (m->silenced || m->s.suppressed_until_wall_ms == 0 ||
-                                    m->s.suppressed_until_wall_ms > node_now(g).wall_ms);
+    return report_suppressed(report) &&
+           (report->silenced || report->s.suppressed_until_wall_ms == 0 ||
+            report->s.suppressed_until_wall_ms > node_now(g).wall_ms);
 }
 
 bool named_all_are_new(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->covered && !stays_suppressed(g, m) && named_includes(g, i, m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!report->covered && !stays_suppressed(g, report) && named_includes(g, i, report))
             return false;
     }
     return i->unnamed_since_mono_ms != 0;
 }
 
-bool incident_has_paged_or_acked(const struct incident *i, const struct member *m)
+bool incident_has_paged_or_acked(const struct incident *i, const struct report *report)
 {
     const struct firing_set stepped = {.rows = i->notified_known};
 
-    if (m->suppression.spans_gap) /* M9: those facts may be from before the gap. */
+    if (report->suppression.spans_gap) /* M9: those facts may be from before the gap. */
         return false;
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (member_episode_is_in_set(m, &a->firings))
+        if (report_episode_is_in_set(report, &a->firings))
             return true;
     }
     /* Another node has judged the gap, perhaps from another edge's report of the episode. */
     VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (message->gaps > 0 && member_episode_is_in_set(m, &message->firings))
+        if (message->gaps > 0 && report_episode_is_in_set(report, &message->firings))
             return true;
     }
-    return member_episode_is_in_set(m, &stepped);
+    return report_episode_is_in_set(report, &stepped);
 }

@@ -22,15 +22,16 @@ void named_record_undelivered(const struct global *g, struct incident *i, const 
 /* Adds to `ret` every firing that this node has received or knows from a page of another node. */
 void named_add_known(const struct global *g, const struct incident *i, struct firing_set *ret);
 
-/* Handles a change of a member that holds its incident open. */
-void named_note_member(struct global *g, struct incident *i, struct member *m);
+/* Handles a change of a report that holds its incident open. */
+void named_note_report(struct global *g, struct incident *i, struct report *report);
 /* Resets `unnamed_since_mono_ms` unless an unanswered, unsuppressed firing has not been named. */
 void named_review(const struct global *g, struct incident *i);
 /* Returns whether no page has named any of the unanswered, unsuppressed firings. */
 bool named_all_are_new(const struct global *g, const struct incident *i);
-/* Returns whether a step or an ack of the incident has included the member's last episode. */
-bool incident_has_paged_or_acked(const struct incident *i, const struct member *m);
-/* Returns whether a page has named the member's firing. */
-bool named_includes(const struct global *g, const struct incident *i, const struct member *m);
-/* Returns whether the member's firing is unanswered and unsuppressed, and no page has named it. */
-bool named_awaits_page(const struct global *g, const struct incident *i, const struct member *m);
+/* Returns whether a step or an ack of the incident has included the report's last episode. */
+bool incident_has_paged_or_acked(const struct incident *i, const struct report *report);
+/* Returns whether a page has named the report's firing. */
+bool named_includes(const struct global *g, const struct incident *i, const struct report *report);
+/* Returns whether the report's firing is unanswered and unsuppressed, and no page has named it. */
+bool named_awaits_page(const struct global *g, const struct incident *i,
+                       const struct report *report);

@@ -17,21 +17,22 @@ static bool is_listed_by_ack(const struct incident *i, uint64_t alert)
 
 void older_export_ack(const struct global *g, const struct incident *i, struct ack *a)
 {
-    const struct member *m;
+    const struct report *report;
     size_t listed = 0;
 
     VEC_EACH (&i->acks, const struct ack, other)
         listed += other->revoked ? 0 : other->alerts.n;
     VEC_EACH (&a->firings.listed, const struct listed_episode, e)
         stream_cursors_add_row(&a->firings.rows, str_from(e->stream), e->id.epoch, e->id.episode);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
         /* An edge compares times if the ack does not list its stream at all. */
-        stream_cursors_add(&a->firings.rows, str_from(m->stream->uuid),
-                           &(struct stream_position){.epoch = m->firing.first.epoch});
-        if (listed < ACK_ALERTS_MAX && (m->holds_open || m->gaps >= i->ends.notified) &&
-            member_is_in_set(g, m, &a->firings) && !ack_lists_alert(a, member_firing(m).alert) &&
-            !is_listed_by_ack(i, member_firing(m).alert)) {
-            *VEC_PUSH(&a->alerts) = member_firing(m).alert;
+        stream_cursors_add(&a->firings.rows, str_from(report->stream->uuid),
+                           &(struct stream_position){.epoch = report->firing.first.epoch});
+        if (listed < ACK_ALERTS_MAX && (report->holds_open || report->gaps >= i->ends.notified) &&
+            report_is_in_set(g, report, &a->firings) &&
+            !ack_lists_alert(a, report_firing(report).alert) &&
+            !is_listed_by_ack(i, report_firing(report).alert)) {
+            *VEC_PUSH(&a->alerts) = report_firing(report).alert;
             listed++;
         }
     }
@@ -40,35 +41,36 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
 /* ---- reading from older releases ---- */
 
 /* The fingerprint 0 stands for all alerts that a site had at the time. */
-bool older_ack_covers(const struct global *g, const struct ack *a, const struct member *m)
+bool older_ack_covers(const struct global *g, const struct ack *a, const struct report *report)
 {
     int64_t at_ms = past_wall_to_mono(g, a->at_wall_ms);
 
     if (a->lists_episodes)
         return false;
-    if (ack_lists_alert(a, member_firing(m).alert))
-        return m->firing.earlier_ended_mono_ms == LONG_AGO_MS || m->firing.began_mono_ms <= at_ms;
-    return m->firing.began_mono_ms <= at_ms &&
-           ack_lists_alert(a, firing_alert_id(str_from(m->stream->site->name), 0));
+    if (ack_lists_alert(a, report_firing(report).alert))
+        return report->firing.earlier_ended_mono_ms == LONG_AGO_MS ||
+               report->firing.began_mono_ms <= at_ms;
+    return report->firing.began_mono_ms <= at_ms &&
+           ack_lists_alert(a, firing_alert_id(str_from(report->stream->site->name), 0));
 }
 
 void older_message_firings(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
                            struct firing_set *ret)
 {
     int64_t until_ms = past_wall_to_mono(g, sent_wall_ms) + FIRST_PAGE_OPEN_MS;
-    const struct member *m;
+    const struct report *report;
 
     if (i->standings.has_left_out)
         ret->omits_wall_ms = sent_wall_ms + FIRST_PAGE_OPEN_MS;
     if (i->step_wall_ms <= sent_wall_ms)
         stream_cursors_add_all(&ret->rows, &i->notified_known);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct firing f = member_firing(m);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        struct firing f = report_firing(report);
 
-        if (m->firing.began_mono_ms >= until_ms || !firing_set_rows_apply(ret, &f))
+        if (report->firing.began_mono_ms >= until_ms || !firing_set_rows_apply(ret, &f))
             continue;
         stream_cursors_add_row(&ret->rows, str_from(f.stream), f.first.epoch, f.first.episode);
-        if (m->firing.episode.from_mono_ms < until_ms)
+        if (report->firing.episode.from_mono_ms < until_ms)
             (void)firing_set_add(ret, &f);
     }
 }

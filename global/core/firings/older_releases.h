@@ -6,8 +6,8 @@
 
 /* Completes the fields from which an older node or edge derives the coverage of a new ack. */
 void older_export_ack(const struct global *g, const struct incident *i, struct ack *a);
-/* Returns whether an ack that lists no episodes covers the member through its list of alerts. */
-bool older_ack_covers(const struct global *g, const struct ack *a, const struct member *m);
+/* Returns whether an ack that lists no episodes covers the report through its list of alerts. */
+bool older_ack_covers(const struct global *g, const struct ack *a, const struct report *report);
 /* Adds to `ret` the firings that had begun when a message without a Message fact was sent. */
 void older_message_firings(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
                            struct firing_set *ret);

@@ -8,9 +8,9 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
-static bool needs_answer(const struct member *m)
+static bool needs_answer(const struct report *report)
 {
-    return !m->covered && !member_suppressed(m);
+    return !report->covered && !report_suppressed(report);
 }
 
 /* ---- a run that has only unnamed firings ---- */
@@ -20,12 +20,12 @@ static bool needs_answer(const struct member *m)
 static int64_t oldest_unnamed_mono(const struct incident *i)
 {
     int64_t oldest_ms = TIME_NEVER;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        const struct member_firing *f = &m->firing;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        const struct report_firing *f = &report->firing;
 
-        if (needs_answer(m))
+        if (needs_answer(report))
             oldest_ms =
                 min_i64(oldest_ms, f->unnamed_mono_ms != 0 ? f->unnamed_mono_ms : f->began_mono_ms);
     }
@@ -36,14 +36,14 @@ static int64_t oldest_unnamed_mono(const struct incident *i)
 static int64_t named_until_mono(const struct global *g, const struct incident *i)
 {
     int64_t until_ms = node_now(g).mono_ms;
-    const struct member *m;
+    const struct report *report;
 
     if (!i->activity.has_doubts)
         return until_ms;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        int64_t doubt_ms = member_doubt_until_mono(g, m);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        int64_t doubt_ms = report_doubt_until_mono(g, report);
 
-        if (doubt_ms > until_ms && needs_answer(m) && named_includes(g, i, m))
+        if (doubt_ms > until_ms && needs_answer(report) && named_includes(g, i, report))
             until_ms = doubt_ms;
     }
     return until_ms;
@@ -78,19 +78,20 @@ static struct only_unnamed find_only_unnamed(const struct global *g, const struc
 
 /* ---- firings that return after a finished run ---- */
 
-static bool is_steady_since_step(const struct incident *i, const struct member *m)
+static bool is_steady_since_step(const struct incident *i, const struct report *report)
 {
-    return stream_cursors_has(&i->notified_known, m->stream->uuid, m->firing.steady.epoch,
-                              m->firing.steady.episode);
+    return stream_cursors_has(&i->notified_known, report->stream->uuid, report->firing.steady.epoch,
+                              report->firing.steady.episode);
 }
 
-static bool has_returned_since_step(const struct incident *i, const struct member *m)
+static bool has_returned_since_step(const struct incident *i, const struct report *report)
 {
-    if (episode_id_cmp(m->firing.steady, m->firing.first) <= 0 || is_steady_since_step(i, m))
+    if (episode_id_cmp(report->firing.steady, report->firing.first) <= 0 ||
+        is_steady_since_step(i, report))
         return false;
     /* Another edge may have reported the same return just before the step. */
-    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
-        if (p->holds_open && is_steady_since_step(i, p) && !member_is_contradicted(p))
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
+        if (p->holds_open && is_steady_since_step(i, p) && !report_is_contradicted(p))
             return false;
     }
     return true;
@@ -99,17 +100,17 @@ static bool has_returned_since_step(const struct incident *i, const struct membe
 static void review_relapses(const struct global *g, struct incident *i)
 {
     const struct now now = node_now(g);
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        int64_t returned_ms = m->firing.steady_mono_ms;
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        int64_t returned_ms = report->firing.steady_mono_ms;
         int64_t new_ms = returned_ms + node_config(g)->reopen_window_ms;
 
-        if (!needs_answer(m) || !has_returned_since_step(i, m))
+        if (!needs_answer(report) || !has_returned_since_step(i, report))
             continue;
-        if (new_ms <= (m->holds_open ? now.mono_ms : m->firing.episode.to_mono_ms))
+        if (new_ms <= (report->holds_open ? now.mono_ms : report->firing.episode.to_mono_ms))
             facts_note_new_firing(&i->facts, now.wall_ms - (now.mono_ms - new_ms));
-        if (m->holds_open && (!i->relapse.is_set || returned_ms < i->relapse.since_ms))
+        if (report->holds_open && (!i->relapse.is_set || returned_ms < i->relapse.since_ms))
             i->relapse = (struct relapse){.is_set = true, .since_ms = returned_ms};
     }
 }
@@ -126,20 +127,20 @@ void run_firings_review(const struct global *g, struct incident *i)
 
 /* ---- a run whose firings have ended ---- */
 
-/* Returns whether the member has a firing of the run that had not ended at that time. */
-static bool continues_run(const struct global *g, const struct incident *i, const struct member *m,
-                          int64_t mono_ms)
+/* Returns whether the report has a firing of the run that had not ended at that time. */
+static bool continues_run(const struct global *g, const struct incident *i,
+                          const struct report *report, int64_t mono_ms)
 {
-    if (m->covered || member_is_bystander(m))
+    if (report->covered || report_is_bystander(report))
         return false;
-    if (m->holds_open)
-        return named_includes(g, i, m);
-    return mono_ms - member_ended_episode(g, m).to_mono_ms < node_config(g)->reopen_window_ms;
+    if (report->holds_open)
+        return named_includes(g, i, report);
+    return mono_ms - report_ended_episode(g, report).to_mono_ms < node_config(g)->reopen_window_ms;
 }
 
 bool run_firings_have_ended(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->new_alerts.n == 0 || incident_acked(i))
         return false;
@@ -149,8 +150,8 @@ bool run_firings_have_ended(const struct global *g, const struct incident *i)
     /* The run has had a firing at all times since its last step. */
     if (i->new_alerts.since_mono_ms <= i->step_mono_ms)
         return false;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (continues_run(g, i, m, i->new_alerts.since_mono_ms))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (continues_run(g, i, report, i->new_alerts.since_mono_ms))
             return false;
     }
     return unrelayed_firing_peer(g, i).n == 0;

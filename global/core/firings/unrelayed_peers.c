@@ -41,26 +41,27 @@ void unrelayed_write_cleared(struct json_writer *w, const struct global *g,
 {
     struct stream_cursors cleared = {0}, released = {0};
     const struct stream *skipped = NULL;
-    const struct member *m;
+    const struct report *report;
 
     if (i->firing_sites.n == i->sites.n || i->forced || !unrelayed_peer_exists(g))
         return;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        const struct stream *s = m->stream;
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        const struct stream *s = report->stream;
 
         if (s != skipped && firing_index_first(i, s->site) == NULL &&
             (i->sites.n <= ALWAYS_LISTED_SITES_MAX || node_status_peer_lost(g, s->site))) {
-            if (m->s.firing)
-                stream_cursors_add_row(&released, str_from(s->uuid), m->s.epoch, m->s.seq);
+            if (report->s.firing)
+                stream_cursors_add_row(&released, str_from(s->uuid), report->s.epoch,
+                                       report->s.seq);
             /* Later rows may belong to the incident's next generation. */
             stream_cursors_add(
                 &cleared, str_from(s->uuid),
                 &(struct stream_position){
-                    .epoch = m->s.epoch,
-                    .cursor =
-                        m->s.epoch == stream_known(s)->epoch
-                            ? (uint64_t)min_i64((int64_t)m->s.seq, (int64_t)stream_known(s)->cursor)
-                            : 0});
+                    .epoch = report->s.epoch,
+                    .cursor = report->s.epoch == stream_known(s)->epoch
+                                  ? (uint64_t)min_i64((int64_t)report->s.seq,
+                                                      (int64_t)stream_known(s)->cursor)
+                                  : 0});
         } else {
             skipped = s;
         }
@@ -81,7 +82,7 @@ void unrelayed_apply_cleared(struct global *g, struct incident *i, const struct 
     struct stream_cursors cleared = {0}, released = {0};
     const struct json_view *o = NULL, *rows = NULL;
     int64_t ended_wall_ms = node_now(g).wall_ms;
-    struct member *m, *next;
+    struct report *report, *next;
 
     if (i->resolved ||
         JSON_GET(mirror, NULL, INTO_OBJECT("cleared", &o), INTO_OBJECT("released", &rows),
@@ -90,16 +91,16 @@ void unrelayed_apply_cleared(struct global *g, struct incident *i, const struct 
         return;
     stream_cursors_read(o, &cleared);
     stream_cursors_read(rows, &released);
-    TAILQ_FOREACH_SAFE (m, &i->holding, holding_link, next) {
-        if (m->ended_elsewhere_wall_ms != 0 ||
-            !stream_cursors_has(&cleared, m->stream->uuid, m->s.epoch, m->s.seq))
+    TAILQ_FOREACH_SAFE (report, &i->holding, holding_link, next) {
+        if (report->ended_elsewhere_wall_ms != 0 ||
+            !stream_cursors_has(&cleared, report->stream->uuid, report->s.epoch, report->s.seq))
             continue;
         VEC_EACH (&cleared, const struct stream_cursor, c) {
-            if (strcmp(c->uuid, m->stream->uuid) == 0 && c->epoch == m->s.epoch)
-                m->ended_by_seq =
-                    stream_cursors_has(&released, c->uuid, c->epoch, m->s.seq) ? 0 : c->cursor;
+            if (strcmp(c->uuid, report->stream->uuid) == 0 && c->epoch == report->s.epoch)
+                report->ended_by_seq =
+                    stream_cursors_has(&released, c->uuid, c->epoch, report->s.seq) ? 0 : c->cursor;
         }
-        report_ended_elsewhere(g, m, ended_wall_ms, out);
+        report_ended_elsewhere(g, report, ended_wall_ms, out);
     }
     stream_cursors_clear(&released);
     stream_cursors_clear(&cleared);
@@ -107,26 +108,26 @@ void unrelayed_apply_cleared(struct global *g, struct incident *i, const struct 
 
 /* ---- one firing alert, in the field `relayed` ---- */
 
-static bool needs_relay(const struct global *g, const struct member *m)
+static bool needs_relay(const struct global *g, const struct report *report)
 {
-    return m->holds_open && m->incident != NULL && !m->incident->resolved &&
-           m->incident->sites.n == 1 && m->incident->claim != CLAIM_OTHER && member_may_page(m) &&
-           stream_connected(m->stream) && node_status_peer_lost(g, m->stream->site) &&
-           unrelayed_peer_exists(g);
+    return report->holds_open && report->incident != NULL && !report->incident->resolved &&
+           report->incident->sites.n == 1 && report->incident->claim != CLAIM_OTHER &&
+           report_may_page(report) && stream_connected(report->stream) &&
+           node_status_peer_lost(g, report->stream->site) && unrelayed_peer_exists(g);
 }
 
 bool unrelayed_write_alert(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    const struct member *m = i->sites.n == 1 ? TAILQ_FIRST(&i->holding) : NULL;
+    const struct report *report = i->sites.n == 1 ? TAILQ_FIRST(&i->holding) : NULL;
 
-    while (m != NULL && !(member_may_page(m) && stream_connected(m->stream)))
-        m = TAILQ_NEXT(m, holding_link);
-    if (m == NULL || !needs_relay(g, m))
+    while (report != NULL && !(report_may_page(report) && stream_connected(report->stream)))
+        report = TAILQ_NEXT(report, holding_link);
+    if (report == NULL || !needs_relay(g, report))
         return false;
     json_key_object(w, "relayed");
-    JSON_PUT(w, KV("stream", str_from(m->stream->uuid)), KV_HEX("fp", m->fp),
-             KV("epoch", m->s.epoch));
-    member_row_write(w, &m->s);
+    JSON_PUT(w, KV("stream", str_from(report->stream->uuid)), KV_HEX("fp", report->fp),
+             KV("epoch", report->s.epoch));
+    report_row_write(w, &report->s);
     json_close_object(w);
     return true;
 }
@@ -134,9 +135,9 @@ bool unrelayed_write_alert(struct json_writer *w, const struct global *g, const 
 void unrelayed_apply_alert(struct global *g, const struct json_view *mirror, struct out *out)
 {
     struct str uuid = STR_EMPTY, hex = STR_EMPTY;
-    struct member_row_limits limits = {0};
+    struct report_row_limits limits = {0};
     const struct json_view *o = NULL;
-    struct member_state row;
+    struct report_state row;
     uint64_t epoch = 0, fp;
     struct stream *s;
 
@@ -144,15 +145,15 @@ void unrelayed_apply_alert(struct global *g, const struct json_view *mirror, str
         JSON_GET(o, NULL, INTO("stream", &uuid), INTO("fp", &hex), INTO("epoch", &epoch)) < 0)
         return;
     s = stream_find(g, uuid);
-    /* The member of a row that was received before may have been resolved and deleted since. */
+    /* The report of a row that was received before may have been resolved and deleted since. */
     if (s == NULL || stream_connected(s) || !str_to_hex_u64(hex, &fp) ||
-        member_row_read(o, str_from(s->site->name), out_arena(out), &row, &limits, NULL) < 0 ||
+        report_row_read(o, str_from(s->site->name), out_arena(out), &row, &limits, NULL) < 0 ||
         epoch < stream_known(s)->epoch ||
         (epoch == stream_known(s)->epoch && row.seq <= stream_known(s)->cursor) ||
-        member_count(g) >= node_context(g)->limits.members_max)
+        report_count(g) >= node_context(g)->limits.reports_max)
         return;
     row.epoch = epoch;
-    (void)member_apply(g, s, fp, &row, out);
+    (void)report_apply(g, s, fp, &row, out);
 }
 
 void unrelayed_review(struct global *g)
@@ -160,19 +161,19 @@ void unrelayed_review(struct global *g)
     int64_t now_ms = node_now(g).mono_ms;
 
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        const struct member *m;
+        const struct report *report;
 
         if (!node_status_peer_lost(g, s->site) || site_lacks_edge(s->site))
             continue;
-        TAILQ_FOREACH (m, &s->members, stream_link) {
+        TAILQ_FOREACH (report, &s->reports, stream_link) {
             const struct mirror *sent =
-                now_ms - m->opened_mono_ms < LOSS_REPORTED_MS && needs_relay(g, m)
-                    ? mirror_find(g, str_from(node_name(g)), incident_id(m->incident))
+                now_ms - report->opened_mono_ms < LOSS_REPORTED_MS && needs_relay(g, report)
+                    ? mirror_find(g, str_from(node_name(g)), incident_id(report->incident))
                     : NULL;
 
-            if (sent != NULL && !sent->all_sites && !m->incident->dirty &&
-                !m->incident->has_relayed)
-                incident_changed(g, m->incident);
+            if (sent != NULL && !sent->all_sites && !report->incident->dirty &&
+                !report->incident->has_relayed)
+                incident_changed(g, report->incident);
         }
     }
 }
@@ -238,10 +239,10 @@ bool unrelayed_peer_may_reopen(const struct global *g, const struct incident *i)
 
 bool unrelayed_peer_may_lack(const struct global *g, const struct incident *i, struct str node)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (stream_live(m->stream))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (stream_live(report->stream))
             return false;
     }
     return node.n > 0 && !str_eq_c(node, node_name(g)) && !TAILQ_EMPTY(&i->holding) &&
@@ -255,8 +256,9 @@ bool unrelayed_peer_cannot_name(const struct global *g, const struct incident *i
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (!first->site->duty || !node_status_peer_lost(g, first->site))
             continue;
-        for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
-            if (named_awaits_page(g, i, m))
+        for (const struct report *report = first->report; report != NULL;
+             report = firing_index_next(report)) {
+            if (named_awaits_page(g, i, report))
                 return true;
         }
     }

@@ -10,19 +10,19 @@ struct str viewed_token(const struct global *g, const struct incident *i, struct
 {
     struct firing_set set = {0};
     struct str token = STR_EMPTY;
-    const struct member *m;
+    const struct report *report;
 
     if (i->resolved || incident_suppressed(g, i))
         return STR_EMPTY;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        const struct firing f = member_firing(m);
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        const struct firing f = report_firing(report);
 
         if (set.listed.n == LISTED_EPISODES_MAX)
             break;
-        if (!member_is_left_out(m) && !member_is_in_set(g, m, &set))
+        if (!report_is_left_out(report) && !report_is_in_set(g, report, &set))
             (void)firing_set_add(&set, &f);
     }
-    if (m == NULL)
+    if (report == NULL)
         token = firing_token_write(a, &set);
     /* As in a message, cursors stand for a large set. */
     if (token.n == 0 && set.listed.n > 0) {
@@ -47,19 +47,19 @@ static bool has_received(const struct incident *i, const struct stream_cursors *
     return ret;
 }
 
-static bool was_viewed(const struct global *g, const struct incident *i, const struct member *m,
-                       const struct firing_set *viewed)
+static bool was_viewed(const struct global *g, const struct incident *i,
+                       const struct report *report, const struct firing_set *viewed)
 {
-    if (member_is_left_out(m) || !(m->holds_open || member_is_in_gap(g, i, m)))
+    if (report_is_left_out(report) || !(report->holds_open || report_is_in_gap(g, i, report)))
         return false;
-    return member_is_in_set(g, m, viewed);
+    return report_is_in_set(g, report, viewed);
 }
 
 void viewed_add(const struct global *g, const struct incident *i, struct str token,
                 struct firing_set *ret)
 {
     struct firing_set viewed = {0};
-    const struct member *m;
+    const struct report *report;
 
     if (token.n == 0)
         return;
@@ -68,10 +68,10 @@ void viewed_add(const struct global *g, const struct incident *i, struct str tok
     if (viewed.rows.n > 0 && has_received(i, &viewed.rows))
         (void)firing_set_merge(
             ret, &(struct firing_set){.rows = viewed.rows, .omits_wall_ms = viewed.omits_wall_ms});
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        const struct firing f = member_firing(m);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        const struct firing f = report_firing(report);
 
-        if (!was_viewed(g, i, m, &viewed))
+        if (!was_viewed(g, i, report, &viewed))
             continue;
         if (ret->listed.n < LISTED_EPISODES_MAX)
             (void)firing_set_add(ret, &f);

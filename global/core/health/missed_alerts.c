@@ -128,90 +128,94 @@ bool missed_alerts_restore(struct global *g, struct str row_key, struct json_obj
 
 /* ---- collecting episodes ---- */
 
-static int64_t duration_ms(const struct member *m)
+static int64_t duration_ms(const struct report *report)
 {
-    return m->firing.episode.to_mono_ms - m->firing.episode.from_mono_ms;
+    return report->firing.episode.to_mono_ms - report->firing.episode.from_mono_ms;
 }
 
 /* An edge that reconnects later than its peer must not raise a second alarm. */
-static bool was_reported_by_peer(const struct member *m)
+static bool was_reported_by_peer(const struct report *report)
 {
-    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (!p->s.firing && duration_ms(p) >= FIRST_PAGE_MS &&
-            p->firing.episode.to_mono_ms > m->firing.episode.from_mono_ms)
+            p->firing.episode.to_mono_ms > report->firing.episode.from_mono_ms)
             return true;
     }
     return false;
 }
 
-static bool could_not_page(const struct member *m)
+static bool could_not_page(const struct report *report)
 {
-    if (m->silenced || m->s.suppressed_until_wall_ms > 0)
+    if (report->silenced || report->s.suppressed_until_wall_ms > 0)
         return false;
-    return !m->held ||
-           (!m->stream->site->duty && m->incident->at.step < 0 && !m->incident->inhibition.active);
+    return !report->held || (!report->stream->site->duty && report->incident->at.step < 0 &&
+                             !report->incident->inhibition.active);
 }
 
-static bool outlasts_wait_step(const struct member *m, const struct policy *p)
+static bool outlasts_wait_step(const struct report *report, const struct policy *p)
 {
     return !p->steps[0].wait || ((p->steps_n > 1 || p->on_exhausted != EXHAUSTED_STOP) &&
-                                 duration_ms(m) >= p->steps[0].delay_ms + FIRST_PAGE_MS);
+                                 duration_ms(report) >= p->steps[0].delay_ms + FIRST_PAGE_MS);
 }
 
 /* Returns whether support hours would have kept the episode from paging even without an outage. */
-static bool waited_for_support_hours(const struct global *g, const struct member *m,
+static bool waited_for_support_hours(const struct global *g, const struct report *report,
                                      const struct team *team)
 {
-    int64_t began_ms = node_now(g).wall_ms - (node_now(g).mono_ms - m->firing.episode.from_mono_ms);
+    int64_t began_ms =
+        node_now(g).wall_ms - (node_now(g).mono_ms - report->firing.episode.from_mono_ms);
 
-    return urgency_defers_span(g, team, rule_for(node_config(g), m->s.labels), began_ms,
-                               began_ms + duration_ms(m) - FIRST_PAGE_MS);
+    return urgency_defers_span(g, team, rule_for(node_config(g), report->s.labels), began_ms,
+                               began_ms + duration_ms(report) - FIRST_PAGE_MS);
 }
 
-static void describe(struct missed *x, const struct member *m, struct str title, struct arena *a)
+static void describe(struct missed *x, const struct report *report, struct str title,
+                     struct arena *a)
 {
-    struct str at = time_rfc3339_ms(a, standby_clamp_time(m->s.first_seen_wall_ms));
-    struct str service = labels_get(m->s.labels, STR("service"));
+    struct str at = time_rfc3339_ms(a, standby_clamp_time(report->s.first_seen_wall_ms));
+    struct str service = labels_get(report->s.labels, STR("service"));
     struct str name = service.n > 0
                           ? arena_fmt(a, STR_FMT " (" STR_FMT ")", STR_ARG(title), STR_ARG(service))
                           : title;
 
-    x->began_mono_ms = m->firing.episode.from_mono_ms;
-    str_copy(x->site, sizeof(x->site), str_from(m->stream->site->name));
-    standby_make_id(x->standby_id, str_from(x->site), labels_get(m->s.labels, STR("alertname")),
-                    service);
+    x->began_mono_ms = report->firing.episode.from_mono_ms;
+    str_copy(x->site, sizeof(x->site), str_from(report->stream->site->name));
+    standby_make_id(x->standby_id, str_from(x->site),
+                    labels_get(report->s.labels, STR("alertname")), service);
     name.n = utf8_truncated_length(name, TITLE_MAX);
     free(x->text);
     x->text = xstrdup(arena_fmt(a, STR_FMT " in %s at " STR_FMT " " STR_FMT " UTC for %ld min",
                                 STR_ARG(name), x->site, STR_ARG(str_sub(at, 0, 10)),
                                 STR_ARG(str_sub(at, 11, 16)),
-                                max_i64(1, (duration_ms(m) + MS_PER_MIN / 2) / MS_PER_MIN))
+                                max_i64(1, (duration_ms(report) + MS_PER_MIN / 2) / MS_PER_MIN))
                           .p);
 }
 
-void missed_alerts_note(struct global *g, const struct member *m, struct out *out)
+void missed_alerts_note(struct global *g, const struct report *report, struct out *out)
 {
     struct missed_alerts *t = node_modules(g)->missed_alerts;
     struct missed *x;
 
-    if (!could_not_page(m) || duration_ms(m) < FIRST_PAGE_MS || was_reported_by_peer(m))
+    if (!could_not_page(report) || duration_ms(report) < FIRST_PAGE_MS ||
+        was_reported_by_peer(report))
         return;
-    struct subject subject = subject_of(g, m, out_arena(out));
-    uint64_t firing_id = standby_site_firing_id(member_site(m), m->fp, m->s.starts_wall_ms);
+    struct subject subject = subject_of(g, report, out_arena(out));
+    uint64_t firing_id =
+        standby_site_firing_id(report_site(report), report->fp, report->s.starts_wall_ms);
 
-    if (!outlasts_wait_step(m, subject.team->policy) ||
-        waited_for_support_hours(g, m, subject.team))
+    if (!outlasts_wait_step(report, subject.team->policy) ||
+        waited_for_support_hours(g, report, subject.team))
         return;
     HASH_FIND(hh, t->by_key, subject.key.p, subject.key.n, x);
     if (x == NULL) {
-        if (HASH_COUNT(t->by_key) >= node_context(g)->limits.members_max)
+        if (HASH_COUNT(t->by_key) >= node_context(g)->limits.reports_max)
             return;
         x = add_entry(g, subject.key, subject.team->name, firing_id);
     }
-    x->was_open |= m->held;
+    x->was_open |= report->held;
     x->firing_id = firing_id < x->firing_id ? firing_id : x->firing_id;
-    if (x->text == NULL || m->firing.episode.from_mono_ms > x->began_mono_ms)
-        describe(x, m, subject.title, out_arena(out));
+    if (x->text == NULL || report->firing.episode.from_mono_ms > x->began_mono_ms)
+        describe(x, report, subject.title, out_arena(out));
     store(g, x, out);
 }
 

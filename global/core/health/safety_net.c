@@ -20,7 +20,7 @@
 #include "global/core/standby/resume_after_standby.h"
 
 #define RULE_NAME "alert-not-paged"
-#define MEMBERS_PER_STEP 1000
+#define REPORTS_PER_STEP 1000
 #define STEP_PAUSE_MS 10
 /* These waits come from the manual, and are deliberately not shared with the escalation code. */
 #define SPACING_MS (5 * MS_PER_MIN)
@@ -34,7 +34,7 @@ struct alarm {
 };
 
 struct safety_net {
-    struct member_cursor cursor; /* Registered while `is_checking` is set. */
+    struct report_cursor cursor; /* Registered while `is_checking` is set. */
     bool is_checking;
     int64_t began_mono_ms, due_mono_ms;
     /* The longest delays of any user's first and last notification rule. They cover all users,
@@ -57,7 +57,7 @@ void safety_net_free(struct global *g)
     struct safety_net *t = node_modules(g)->safety_net;
 
     if (t->is_checking)
-        member_cursor_clear(g, &t->cursor);
+        report_cursor_clear(g, &t->cursor);
     VEC_CLEAR(&t->alarms);
     free(t);
 }
@@ -70,19 +70,19 @@ static bool pages_no_one(const struct policy *p)
 }
 
 /* The report of a disconnected edge may be out of date, and the lost contact has its own alarms. */
-static bool needs_page(const struct global *g, const struct member *m)
+static bool needs_page(const struct global *g, const struct report *report)
 {
-    const struct incident *i = m->incident;
+    const struct incident *i = report->incident;
 
-    return !m->covered && !member_suppressed(m) && !i->inhibition.active &&
-           stream_connected(m->stream) && !pages_no_one(i->team->policy) &&
+    return !report->covered && !report_suppressed(report) && !i->inhibition.active &&
+           stream_connected(report->stream) && !pages_no_one(i->team->policy) &&
            !incident_is_low_urgency(g, i);
 }
 
 /* Returns whether the recipient of a page from standby still has time to answer. */
-static bool is_paged_on_standby(const struct global *g, const struct member *m)
+static bool is_paged_on_standby(const struct global *g, const struct report *report)
 {
-    const struct standby_report *d = standby_report_of(m);
+    const struct standby_report *d = standby_report_of(report);
 
     return d != NULL && d->r.paged &&
            node_now(g).mono_ms < d->step_mono_ms + d->r.next_ms + SAFETY_NET_GRACE_MS;
@@ -99,10 +99,10 @@ static bool has_accepted_page(const struct incident *i)
 
 /* Older releases record no Message facts, and the mirror of an incident at many sites may omit
  * them. A node without paging duty may know the firing from another edge than the paging node. */
-static bool receives_facts(const struct global *g, const struct member *m)
+static bool receives_facts(const struct global *g, const struct report *report)
 {
-    return duty_for_stream(g, m->stream) && node_lacking(g, CAN_MESSAGE_LINKS).n == 0 &&
-           (node_config(g)->nodes_n <= 1 || !throttle_applies(m->incident));
+    return duty_for_stream(g, report->stream) && node_lacking(g, CAN_MESSAGE_LINKS).n == 0 &&
+           (node_config(g)->nodes_n <= 1 || !throttle_applies(report->incident));
 }
 
 /* Returns whether messages were compacted, or a page has no fact, as after an upgrade. */
@@ -121,38 +121,38 @@ static bool lacks_facts(const struct incident *i)
 
 /* Nodes can disagree on whether a firing has begun a new generation. The paging node then has it in
  * the previous one, and its own safety net applies. */
-static bool is_in_previous_generation(const struct global *g, const struct member *m)
+static bool is_in_previous_generation(const struct global *g, const struct report *report)
 {
     char id[INCIDENT_ID_N + 1];
     const struct mirror *previous;
 
-    if (duty_for_stream(g, m->stream))
+    if (duty_for_stream(g, report->stream))
         return false;
-    incident_make_id(id, str_from(m->incident->dedup_key), m->incident->generation - 1);
-    previous = mirror_find(g, duty_holder(g, m->stream->site), str_from(id));
+    incident_make_id(id, str_from(report->incident->dedup_key), report->incident->generation - 1);
+    previous = mirror_find(g, duty_holder(g, report->stream->site), str_from(id));
     return previous != NULL && previous->ended_wall_ms == 0;
 }
 
-static bool was_named(const struct global *g, const struct member *m)
+static bool was_named(const struct global *g, const struct report *report)
 {
-    const struct incident *i = m->incident;
+    const struct incident *i = report->incident;
     const struct firing_set stepped = incident_stepped_firings(i);
     bool has_cursors = false;
 
     if (!has_accepted_page(i))
-        return is_in_previous_generation(g, m);
-    if (!receives_facts(g, m))
+        return is_in_previous_generation(g, report);
+    if (!receives_facts(g, report))
         return true;
     for (size_t n = i->messages.n; n-- > 0;) {
         const struct message_fact *message = &i->messages.v[n];
 
-        if (!message->failed && member_is_in_set(g, m, &message->firings))
+        if (!message->failed && report_is_in_set(g, report, &message->firings))
             return true;
         has_cursors |= message->firings.rows.n > 0;
     }
     /* If the facts cannot tell, a step that included the firing counts. That also applies to
      * cursors, which do not match the alerts of an edge that has lost its database. */
-    return member_is_in_set(g, m, &stepped) && (has_cursors || lacks_facts(i));
+    return report_is_in_set(g, report, &stepped) && (has_cursors || lacks_facts(i));
 }
 
 /* ---- how long a page may take ---- */
@@ -207,37 +207,37 @@ static int64_t allowed_ms(const struct global *g, const struct incident *i)
 }
 
 /* The wait starts again with a new firing or a new holder, and whenever a `wait` step begins. */
-static void renew_wait(struct member *m)
+static void renew_wait(struct report *report)
 {
-    const struct incident *i = m->incident;
-    const uint64_t cause[] = {m->firing.first.epoch, m->firing.first.episode, i->owner.n};
+    const struct incident *i = report->incident;
+    const uint64_t cause[] = {report->firing.first.epoch, report->firing.first.episode, i->owner.n};
     uint64_t hash = xxh64(cause, sizeof(cause), str_hash(incident_id(i)));
 
-    if (m->page_wait.cause != hash ||
-        (incident_is_at_wait_step(i) && m->page_wait.step_wall_ms != i->step_wall_ms))
-        m->page_wait = (struct page_wait){.cause = hash, .step_wall_ms = i->step_wall_ms};
+    if (report->page_wait.cause != hash ||
+        (incident_is_at_wait_step(i) && report->page_wait.step_wall_ms != i->step_wall_ms))
+        report->page_wait = (struct page_wait){.cause = hash, .step_wall_ms = i->step_wall_ms};
 }
 
-static bool is_overdue(const struct global *g, struct member *m, bool had_alarm)
+static bool is_overdue(const struct global *g, struct report *report, bool had_alarm)
 {
-    struct page_wait *w = &m->page_wait;
+    struct page_wait *w = &report->page_wait;
 
-    renew_wait(m);
-    if (!needs_page(g, m)) {
+    renew_wait(report);
+    if (!needs_page(g, report)) {
         w->waited_ms = w->allowed_ms = 0;
         return false;
     }
     /* A run sends nothing during a gap, so only the intervals without one count. */
     if (w->allowed_ms > 0 &&
-        m->firing.episode.from_mono_ms <= node_now(g).mono_ms - SAFETY_NET_CHECK_MS)
+        report->firing.episode.from_mono_ms <= node_now(g).mono_ms - SAFETY_NET_CHECK_MS)
         w->waited_ms += SAFETY_NET_CHECK_MS;
     /* A reload that shortens a wait does not make the page late. */
-    w->allowed_ms = max_i64(w->allowed_ms, allowed_ms(g, m->incident));
+    w->allowed_ms = max_i64(w->allowed_ms, allowed_ms(g, report->incident));
     if (had_alarm)
         w->waited_ms = w->allowed_ms;
-    if (w->waited_ms < w->allowed_ms || is_paged_on_standby(g, m))
+    if (w->waited_ms < w->allowed_ms || is_paged_on_standby(g, report))
         return false;
-    if (!was_named(g, m))
+    if (!was_named(g, report))
         return true;
     w->waited_ms = 0; /* The message may still fail, so check it again later. */
     return false;
@@ -271,9 +271,9 @@ static void update_alarm(struct global *g, const char *incident, const struct sy
         title, "the alert is no longer waiting for a page", out);
 }
 
-static void raise_alarm(struct global *g, const struct member *m, struct out *out)
+static void raise_alarm(struct global *g, const struct report *report, struct out *out)
 {
-    const struct incident *i = m->incident;
+    const struct incident *i = report->incident;
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT(NOT_PAGED_ALERTNAME)},
                         {STR_INIT("incident"), incident_id(i)},
@@ -281,12 +281,12 @@ static void raise_alarm(struct global *g, const struct member *m, struct out *ou
     struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)}};
     struct buf labels CLEARED = BUF_EMPTY;
 
-    labels_add_text(&labels, m->s.labels);
+    labels_add_text(&labels, report->s.labels);
     alert.summary = arena_fmt(a,
                               "An alert of team %s has been firing for at least %ld minutes, but "
                               "no one was paged for it. Contact the team about incident %.8s. The "
                               "alert is " STR_FMT ".",
-                              i->team_name, m->page_wait.waited_ms / MS_PER_MIN, i->id,
+                              i->team_name, report->page_wait.waited_ms / MS_PER_MIN, i->id,
                               STR_ARG(buf_str(&labels)));
     OUT_LOG(out, LOG_ERROR, "safety_net", SAFETY_NET_LOG_MESSAGE, KV("incident", incident_id(i)),
             KV("alert", arena_str(a, buf_str(&labels))));
@@ -305,23 +305,24 @@ void safety_net_start(struct global *g)
     }
 }
 
-/* ---- checking all members ---- */
+/* ---- checking all reports ---- */
 
-static void check_member(struct global *g, struct safety_net *t, struct member *m, struct out *out)
+static void check_report(struct global *g, struct safety_net *t, struct report *report,
+                         struct out *out)
 {
     struct alarm *alarm;
 
     /* M9: an alert that has outlasted its incident needs a page once its suppression ends. */
-    if (!m->holds_open || m->incident == NULL || m->incident->forced)
+    if (!report->holds_open || report->incident == NULL || report->incident->forced)
         return;
-    alarm = find_alarm(t, m->incident);
-    if (!is_overdue(g, m, alarm != NULL && alarm->restored && m->opened_mono_ms == 0))
+    alarm = find_alarm(t, report->incident);
+    if (!is_overdue(g, report, alarm != NULL && alarm->restored && report->opened_mono_ms == 0))
         return;
-    t->counted += !member_is_duplicate(m, m->incident);
+    t->counted += !report_is_duplicate(report, report->incident);
     if (alarm != NULL)
         alarm->confirmed = true;
     else if (t->alarms.n < SAFETY_NET_ALARMS_MAX)
-        raise_alarm(g, m, out);
+        raise_alarm(g, report, out);
 }
 
 static void finish_check(struct global *g, struct safety_net *t, struct out *out)
@@ -336,7 +337,7 @@ static void finish_check(struct global *g, struct safety_net *t, struct out *out
         update_alarm(g, alarm->incident, &(struct system_alert){.resolved = true}, STR_EMPTY, out);
         VEC_REMOVE(&t->alarms, n);
     }
-    member_cursor_clear(g, &t->cursor);
+    report_cursor_clear(g, &t->cursor);
     t->is_checking = false;
     /* An alert is not counted if only its second edge reports it as overdue. */
     t->overdue = t->counted > t->alarms.n ? t->counted : t->alarms.n;
@@ -347,7 +348,7 @@ int64_t safety_net_run(struct global *g, struct out *out)
 {
     struct safety_net *t = node_modules(g)->safety_net;
 
-    if (member_count(g) == 0 && t->alarms.n == 0 && t->overdue == 0)
+    if (report_count(g) == 0 && t->alarms.n == 0 && t->overdue == 0)
         return TIME_NEVER;
     if (node_now(g).mono_ms < t->due_mono_ms)
         return t->due_mono_ms;
@@ -356,13 +357,13 @@ int64_t safety_net_run(struct global *g, struct out *out)
         t->began_mono_ms = node_now(g).mono_ms;
         t->counted = 0;
         find_rule_delays(t, node_config(g));
-        member_cursor_init(g, &t->cursor);
+        report_cursor_init(g, &t->cursor);
     }
-    for (size_t n = 0; n < MEMBERS_PER_STEP && t->cursor.next != NULL; n++) {
-        struct member *m = t->cursor.next;
+    for (size_t n = 0; n < REPORTS_PER_STEP && t->cursor.next != NULL; n++) {
+        struct report *report = t->cursor.next;
 
-        t->cursor.next = member_next(m);
-        check_member(g, t, m, out);
+        t->cursor.next = report_next(report);
+        check_report(g, t, report, out);
     }
     t->due_mono_ms = node_now(g).mono_ms + STEP_PAUSE_MS;
     if (t->cursor.next == NULL)

@@ -27,74 +27,74 @@ static bool is_site_at(const struct incident *i, size_t at, const struct site *s
     return at < i->firing_sites.n && i->firing_sites.v[at].site == site;
 }
 
-const struct member *firing_index_first(const struct incident *i, const struct site *site)
+const struct report *firing_index_first(const struct incident *i, const struct site *site)
 {
     size_t at = site_index(i, site);
 
-    return is_site_at(i, at, site) ? i->firing_sites.v[at].member : NULL;
+    return is_site_at(i, at, site) ? i->firing_sites.v[at].report : NULL;
 }
 
-const struct member *firing_index_next(const struct member *m)
+const struct report *firing_index_next(const struct report *report)
 {
-    const struct member *next = TAILQ_NEXT(m, holding_link);
+    const struct report *next = TAILQ_NEXT(report, holding_link);
 
-    return next != NULL && next->stream->site == m->stream->site ? next : NULL;
+    return next != NULL && next->stream->site == report->stream->site ? next : NULL;
 }
 
-const struct member *firing_index_next_group(const struct member *m)
+const struct report *firing_index_next_group(const struct report *report)
 {
-    const struct member *next = m->stream->site->has_groups ? firing_index_next(m) : NULL;
+    const struct report *next = report->stream->site->has_groups ? firing_index_next(report) : NULL;
 
-    while (next != NULL && stream_same_group(next->stream, m->stream))
+    while (next != NULL && stream_same_group(next->stream, report->stream))
         next = firing_index_next(next);
     return next;
 }
 
-static void add_member(struct incident *i, struct member *m, size_t at)
+static void add_report(struct incident *i, struct report *report, size_t at)
 {
-    if (!is_site_at(i, at, m->stream->site)) {
+    if (!is_site_at(i, at, report->stream->site)) {
         (void)VEC_PUSH(&i->firing_sites);
         memmove(&i->firing_sites.v[at + 1], &i->firing_sites.v[at],
                 (i->firing_sites.n - 1 - at) * sizeof(i->firing_sites.v[0]));
-        i->firing_sites.v[at] = (struct firing_site){m->stream->site, m};
+        i->firing_sites.v[at] = (struct firing_site){report->stream->site, report};
     }
     if (at + 1 < i->firing_sites.n)
-        TAILQ_INSERT_BEFORE(i->firing_sites.v[at + 1].member, m, holding_link);
+        TAILQ_INSERT_BEFORE(i->firing_sites.v[at + 1].report, report, holding_link);
     else
-        TAILQ_INSERT_TAIL(&i->holding, m, holding_link);
+        TAILQ_INSERT_TAIL(&i->holding, report, holding_link);
 }
 
-static void remove_member(struct incident *i, struct member *m, size_t at)
+static void remove_report(struct incident *i, struct report *report, size_t at)
 {
-    if (i->firing_sites.v[at].member == m && firing_index_next(m) != NULL)
-        i->firing_sites.v[at].member = TAILQ_NEXT(m, holding_link);
-    else if (i->firing_sites.v[at].member == m)
+    if (i->firing_sites.v[at].report == report && firing_index_next(report) != NULL)
+        i->firing_sites.v[at].report = TAILQ_NEXT(report, holding_link);
+    else if (i->firing_sites.v[at].report == report)
         VEC_REMOVE(&i->firing_sites, at);
-    TAILQ_REMOVE(&i->holding, m, holding_link);
+    TAILQ_REMOVE(&i->holding, report, holding_link);
     if (i->firing_sites.n == 0)
         VEC_CLEAR(&i->firing_sites);
 }
 
-void firing_index_rehash(struct incident *i, struct member *m)
+void firing_index_rehash(struct incident *i, struct report *report)
 {
-    i->holding_hash -= m->episode_hash;
-    i->returned_hash -= m->counts_as_returned ? m->episode_hash : 0;
-    m->episode_hash = m->held ? hash_mix(m->fp, m->s.episode) : 0;
-    m->counts_as_returned = m->covered && m->s.episode != m->joined.episode;
-    i->holding_hash += m->episode_hash;
-    i->returned_hash += m->counts_as_returned ? m->episode_hash : 0;
+    i->holding_hash -= report->episode_hash;
+    i->returned_hash -= report->counts_as_returned ? report->episode_hash : 0;
+    report->episode_hash = report->held ? hash_mix(report->fp, report->s.episode) : 0;
+    report->counts_as_returned = report->covered && report->s.episode != report->joined.episode;
+    i->holding_hash += report->episode_hash;
+    i->returned_hash += report->counts_as_returned ? report->episode_hash : 0;
 }
 
-void firing_index_set(struct incident *i, struct member *m, bool held)
+void firing_index_set(struct incident *i, struct report *report, bool held)
 {
-    if (held != m->held)
-        (held ? add_member : remove_member)(i, m, site_index(i, m->stream->site));
-    i->standings.firing[m->suppression.standing] += (size_t)held - m->held;
+    if (held != report->held)
+        (held ? add_report : remove_report)(i, report, site_index(i, report->stream->site));
+    i->standings.firing[report->suppression.standing] += (size_t)held - report->held;
     i->standings.has_left_out |=
-        member_is_left_out(m) || m->suppression.ended_wall_ms > i->opened_wall_ms;
-    m->held = held;
-    firing_index_rehash(i, m);
+        report_is_left_out(report) || report->suppression.ended_wall_ms > i->opened_wall_ms;
+    report->held = held;
+    firing_index_rehash(i, report);
     if (held)
         i->newest_episode_mono_ms =
-            max_i64(i->newest_episode_mono_ms, m->firing.episode.from_mono_ms);
+            max_i64(i->newest_episode_mono_ms, report->firing.episode.from_mono_ms);
 }

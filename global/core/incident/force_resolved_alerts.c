@@ -7,9 +7,10 @@
 #include "global/core/incident/incident.h"
 #include "global/core/sites/reported_alerts.h"
 
-static uint64_t firing_id(const struct member *m)
+static uint64_t firing_id(const struct report *report)
 {
-    return standby_site_firing_id(str_from(m->stream->site->name), m->fp, m->s.starts_wall_ms);
+    return standby_site_firing_id(str_from(report->stream->site->name), report->fp,
+                                  report->s.starts_wall_ms);
 }
 
 /* Returns the index of the alert in the list, or t->n if it is not there. */
@@ -30,18 +31,19 @@ static void add(struct forced_alerts *t, uint64_t id)
 
 void forced_alerts_record(struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link)
-        add(&i->forced_alerts, firing_id(m));
+    TAILQ_FOREACH (report, &i->holding, holding_link)
+        add(&i->forced_alerts, firing_id(report));
 }
 
-void forced_alerts_add(struct incident *i, const struct member *m)
+void forced_alerts_add(struct incident *i, const struct report *report)
 {
     struct stream_cursors row = {0};
 
-    add(&i->forced_alerts, firing_id(m));
-    stream_cursors_add_row(&row, str_from(m->stream->uuid), m->s.epoch, m->s.episode);
+    add(&i->forced_alerts, firing_id(report));
+    stream_cursors_add_row(&row, str_from(report->stream->uuid), report->s.epoch,
+                           report->s.episode);
     facts_add_known_rows(&i->facts, &row);
     stream_cursors_clear(&row);
 }
@@ -54,36 +56,39 @@ void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *ot
 
 /* The reason anti_entropy does not count as resolved, because it only means that the edge does not
  * know the alert. */
-void forced_alerts_remove_resolved(struct incident *i, const struct member *m)
+void forced_alerts_remove_resolved(struct incident *i, const struct report *report)
 {
-    size_t at = i->forced_alerts.n > 0 ? find(&i->forced_alerts, firing_id(m)) : 0;
+    size_t at = i->forced_alerts.n > 0 ? find(&i->forced_alerts, firing_id(report)) : 0;
 
-    if (at < i->forced_alerts.n && !str_eq_c(m->s.reason, "anti_entropy"))
+    if (at < i->forced_alerts.n && !str_eq_c(report->s.reason, "anti_entropy"))
         VEC_REMOVE(&i->forced_alerts, at);
 }
 
 /* A sender may reuse startsAt for a new firing. An edge that has not lost data knows whether the
  * alert is firing again, so its episode numbers take precedence. */
-bool forced_alerts_contain(const struct incident *i, const struct member *m)
+bool forced_alerts_contain(const struct incident *i, const struct report *report)
 {
     const struct stream_cursors *known = &i->notified_known;
 
     /* A backlog can contain earlier firings, which the user's node had already received. A firing
      * that is in the incident already may instead have been paged by a partitioned node. */
-    if (i->forced && (m->incident != i || m->joined.episode != m->s.episode) &&
-        stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode))
+    if (i->forced && (report->incident != i || report->joined.episode != report->s.episode) &&
+        stream_cursors_has(known, report->stream->uuid, report->s.epoch, report->s.episode))
         return true;
-    if (!i->forced || find(&i->forced_alerts, firing_id(m)) == i->forced_alerts.n)
+    if (!i->forced || find(&i->forced_alerts, firing_id(report)) == i->forced_alerts.n)
         return false;
-    if (m->incident == i && m->joined.epoch == m->s.epoch && m->joined.episode != m->s.episode)
+    if (report->incident == i && report->joined.epoch == report->s.epoch &&
+        report->joined.episode != report->s.episode)
         return false;
-    return !stream_cursors_has(known, m->stream->uuid, m->s.epoch, 0);
+    return !stream_cursors_has(known, report->stream->uuid, report->s.epoch, 0);
 }
 
-bool forced_alerts_match_exactly(const struct incident *i, const struct member *m)
+bool forced_alerts_match_exactly(const struct incident *i, const struct report *report)
 {
-    return i != NULL && i->forced && find(&i->forced_alerts, firing_id(m)) < i->forced_alerts.n &&
-           stream_cursors_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode);
+    return i != NULL && i->forced &&
+           find(&i->forced_alerts, firing_id(report)) < i->forced_alerts.n &&
+           stream_cursors_has(&i->notified_known, report->stream->uuid, report->s.epoch,
+                              report->s.episode);
 }
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)

@@ -12,7 +12,7 @@
 #define FORCED_ALERTS_MAX 500
 
 struct incident;
-struct member;
+struct report;
 
 struct forced_alerts {
     uint64_t *v;
@@ -22,16 +22,16 @@ struct forced_alerts {
 /* Records the alerts that currently hold the incident open. */
 void forced_alerts_record(struct incident *i);
 /* Records a further episode of a firing that was resolved by force. */
-void forced_alerts_add(struct incident *i, const struct member *m);
+void forced_alerts_add(struct incident *i, const struct report *report);
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);
-/* Removes the member's alert from the list if it has really resolved, so that it pages when it
+/* Removes the report's alert from the list if it has really resolved, so that it pages when it
  * fires again. */
-void forced_alerts_remove_resolved(struct incident *i, const struct member *m);
-/* Returns whether the member's current firing is one for which the incident was resolved by
+void forced_alerts_remove_resolved(struct incident *i, const struct report *report);
+/* Returns whether the report's current firing is one for which the incident was resolved by
  * force. */
-bool forced_alerts_contain(const struct incident *i, const struct member *m);
+bool forced_alerts_contain(const struct incident *i, const struct report *report);
 /* Returns whether both its start time and its episode show that. `i` may be NULL. */
-bool forced_alerts_match_exactly(const struct incident *i, const struct member *m);
+bool forced_alerts_match_exactly(const struct incident *i, const struct report *report);
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t);
 void forced_alerts_read(const struct json_view *o, struct forced_alerts *t);

@@ -53,30 +53,31 @@ void gaps_close(struct incident *i, int64_t until_mono_ms)
     gaps_add_episode(i, (struct time_span){LONG_AGO_MS, until_mono_ms});
 }
 
-void gaps_note_member(const struct global *g, struct incident *i, const struct member *m)
+void gaps_note_report(const struct global *g, struct incident *i, const struct report *report)
 {
-    int64_t ended_wall_ms = m->s.firing ? m->ended_elsewhere_wall_ms : m->s.ends_wall_ms;
+    int64_t ended_wall_ms =
+        report->s.firing ? report->ended_elsewhere_wall_ms : report->s.ends_wall_ms;
     struct time_span episode;
 
     /* M9: a bystander counts only for an incident that is about nothing else. */
-    if (member_is_bystander(m) && !i->standings.had_only_bystanders)
+    if (report_is_bystander(report) && !i->standings.had_only_bystanders)
         return;
-    gaps_add_episode(i, m->firing.previous);
-    if (m->holds_open)
+    gaps_add_episode(i, report->firing.previous);
+    if (report->holds_open)
         return;
     i->activity.may_lack_beginning = false;
-    episode = member_ended_episode(g, m);
-    /* At a silent site, only a mirror can have released the member. Pass on that mirror's time. */
-    if (ended_wall_ms == 0 && m->stream->site->silent) {
+    episode = report_ended_episode(g, report);
+    /* At a silent site, only a mirror can have released the report. Pass on that mirror's time. */
+    if (ended_wall_ms == 0 && report->stream->site->silent) {
         ended_wall_ms = dedup_find(g, str_from(i->dedup_key))->mirror_ended_wall_ms;
         if (ended_wall_ms > 0)
             episode.to_mono_ms = max_i64(episode.from_mono_ms, past_wall_to_mono(g, ended_wall_ms));
     }
     gaps_add_episode(i, episode);
-    i->activity.has_doubts |= m->s.in_doubt;
+    i->activity.has_doubts |= report->s.in_doubt;
     if (!i->forced && (ended_wall_ms > 0 ? i->ended_site == NULL || ended_wall_ms > i->ended_wall_ms
                                          : !i->resolved)) {
-        i->ended_site = ended_wall_ms > 0 ? m->stream->site : NULL;
+        i->ended_site = ended_wall_ms > 0 ? report->stream->site : NULL;
         i->ended_wall_ms = ended_wall_ms;
     }
 }
@@ -99,12 +100,12 @@ void gaps_note_remote_end(const struct global *g, struct incident *i, int64_t en
     gaps_close(i, past_wall_to_mono(g, ended_wall_ms));
 }
 
-void gaps_begin(struct incident *i, const struct member *m)
+void gaps_begin(struct incident *i, const struct report *report)
 {
     i->activity.may_lack_beginning = true;
-    i->activity.alert_ended_mono_ms = m->firing.previous.to_mono_ms;
+    i->activity.alert_ended_mono_ms = report->firing.previous.to_mono_ms;
     i->activity.mirror_ended_mono_ms = LONG_AGO_MS;
-    gaps_close(i, m->firing.episode.from_mono_ms);
+    gaps_close(i, report->firing.episode.from_mono_ms);
 }
 
 void gaps_open_first(struct incident *i, int64_t ended_mono_ms)
@@ -128,11 +129,13 @@ static int64_t longest_gap_before(const struct incident_activity *l, int64_t mon
     return longest_ms;
 }
 
-/* Returns whether an earlier episode of the member is still in its edge's backlog. */
-static bool awaits_backlog(const struct member *m)
+/* Returns whether an earlier episode of the report is still in its edge's backlog. */
+static bool awaits_backlog(const struct report *report)
 {
-    return m->firing.overtook_resolve && stream_known(m->stream)->epoch == m->s.epoch &&
-           stream_known(m->stream)->cursor + 1 < m->s.episode && stream_connected(m->stream);
+    return report->firing.overtook_resolve &&
+           stream_known(report->stream)->epoch == report->s.epoch &&
+           stream_known(report->stream)->cursor + 1 < report->s.episode &&
+           stream_connected(report->stream);
 }
 
 struct incident_gap gaps_find(const struct global *g, const struct incident *i)
@@ -142,25 +145,25 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
     struct incident_gap gap = {.to_mono_ms = TIME_NEVER};
     int64_t stale_heard_ms = LONG_AGO_MS;
     bool is_disputed = false;
-    const struct member *m;
+    const struct report *report;
 
     if (l->n == 0 || incident_involved_count(i) == 0 ||
         i->newest_episode_mono_ms <= l->v[0].to_mono_ms)
         return none;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        int64_t began_ms = m->firing.episode.from_mono_ms;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        int64_t began_ms = report->firing.episode.from_mono_ms;
 
-        if (member_is_bystander(m))
+        if (report_is_bystander(report))
             continue;
-        if (member_is_contradicted(m)) {
-            is_disputed |= !m->doubted && stream_connected(m->stream);
-        } else if (m->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1) {
-            stale_heard_ms = max_i64(stale_heard_ms, m->stream->last_heard_mono_ms);
-        } else if (began_ms <= l->v[0].to_mono_ms || awaits_backlog(m)) {
+        if (report_is_contradicted(report)) {
+            is_disputed |= !report->doubted && stream_connected(report->stream);
+        } else if (report->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1) {
+            stale_heard_ms = max_i64(stale_heard_ms, report->stream->last_heard_mono_ms);
+        } else if (began_ms <= l->v[0].to_mono_ms || awaits_backlog(report)) {
             return none;
         } else if (began_ms < gap.to_mono_ms) {
             gap.to_mono_ms = began_ms;
-            gap.ended_by = m;
+            gap.ended_by = report;
         }
     }
     if (gap.ended_by == NULL || gap.to_mono_ms <= stale_heard_ms)
@@ -193,13 +196,13 @@ int64_t incident_idle_since_mono(const struct incident *i)
 int64_t incident_doubt_until_mono(const struct global *g, const struct incident *i)
 {
     int64_t until_ms = LONG_AGO_MS;
-    const struct member *m;
+    const struct report *report;
 
     if (!i->activity.has_doubts)
         return until_ms;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (!member_is_bystander(m))
-            until_ms = max_i64(until_ms, member_doubt_until_mono(g, m));
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (!report_is_bystander(report))
+            until_ms = max_i64(until_ms, report_doubt_until_mono(g, report));
     }
     return until_ms;
 }

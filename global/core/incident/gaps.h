@@ -15,7 +15,7 @@ struct incident_activity {
     struct time_span *v; /* Sorted and disjoint. */
     size_t n, cap;
     bool has_unrecorded_end; /* An open gap ends the firings, and is left to the paging node. */
-    bool has_doubts;         /* The resolve of a member has been in doubt. */
+    bool has_doubts;         /* The resolve of a report has been in doubt. */
     /* This node has opened the incident for an alert, and another node may know an earlier part. */
     bool may_lack_beginning;
     /* When the opening alert's previous episode ended, and when a mirror shows that the incident
@@ -24,7 +24,7 @@ struct incident_activity {
 };
 
 struct incident_gap {
-    const struct member *ended_by; /* The alert that began to fire first, or NULL. */
+    const struct report *ended_by; /* The alert that began to fire first, or NULL. */
     int64_t to_mono_ms;            /* When the incident began to fire again. */
     int64_t longest_ms;            /* The longest open gap, or 0 if there is none. */
     /* An unreachable site may have been firing, so the incident was not resolved. */
@@ -32,17 +32,17 @@ struct incident_gap {
 };
 
 void gaps_add_episode(struct incident *i, struct time_span episode);
-/* Adds the ended episodes of a member that has changed, and updates the incident's reported end. */
-void gaps_note_member(const struct global *g, struct incident *i, const struct member *m);
-/* The time in which an incident is open for bystanders alone is no gap. Call this after its members
+/* Adds the ended episodes of a report that has changed, and updates the incident's reported end. */
+void gaps_note_report(const struct global *g, struct incident *i, const struct report *report);
+/* The time in which an incident is open for bystanders alone is no gap. Call this after its reports
  * have changed. */
 void gaps_note_standings(const struct global *g, struct incident *i);
 /* Adds an end that another node has reported, because this node may have missed a later episode. */
 void gaps_note_remote_end(const struct global *g, struct incident *i, int64_t ended_wall_ms);
 void gaps_close(struct incident *i, int64_t until_mono_ms);
 
-/* Records that this node opens the incident for `m`, so that it has no gap so far. */
-void gaps_begin(struct incident *i, const struct member *m);
+/* Records that this node opens the incident for `report`, so that it has no gap so far. */
+void gaps_begin(struct incident *i, const struct report *report);
 /* Opens a gap between the given time and the episodes that are firing. */
 void gaps_open_first(struct incident *i, int64_t ended_mono_ms);
 

@@ -16,45 +16,45 @@ static void add_key_part(struct buf *b, struct str s)
     buf_add_char(b, (char)0xff);
 }
 
-struct str title_with(struct str title, const struct member *m, struct arena *a)
+struct str title_with(struct str title, const struct report *report, struct arena *a)
 {
-    return monitor_title(title, labels_get(m->s.labels, STR("alertname")),
-                         labels_get(m->s.labels, STR("name")), a);
+    return monitor_title(title, labels_get(report->s.labels, STR("alertname")),
+                         labels_get(report->s.labels, STR("name")), a);
 }
 
 /* The subject depends only on the alert's labels and the configuration, so every node computes the
  * same one without coordination. */
-struct subject subject_of(const struct global *g, const struct member *m, struct arena *a)
+struct subject subject_of(const struct global *g, const struct report *report, struct arena *a)
 {
-    const struct rule *rule = rule_for(node_config(g), m->s.labels);
-    struct subject subject = {.team = team_owner(node_config(g), m->s.labels),
+    const struct rule *rule = rule_for(node_config(g), report->s.labels);
+    struct subject subject = {.team = team_owner(node_config(g), report->s.labels),
                               .rule = rule->name,
-                              .title = title_with(STR_EMPTY, m, a)};
+                              .title = title_with(STR_EMPTY, report, a)};
     char hex[2 * SHA256_BYTES + 1];
     struct buf b CLEARED = BUF_EMPTY;
 
     if (subject.title.n == 0)
-        subject.title = labels_get(m->s.labels, STR("service"));
+        subject.title = labels_get(report->s.labels, STR("service"));
     if (subject.title.n == 0)
         subject.title = STR("Unnamed alert");
     add_key_part(&b, subject.team->name);
     add_key_part(&b, rule->name);
     for (size_t n = 0; n < rule->by_n; n++) {
         add_key_part(&b, rule->by[n]);
-        add_key_part(&b, labels_get(m->s.labels, rule->by[n]));
+        add_key_part(&b, labels_get(report->s.labels, rule->by[n]));
     }
     if (rule->mode == RULE_PER_SITE || !rule->dedup)
-        add_key_part(&b, member_site(m));
+        add_key_part(&b, report_site(report));
     if (!rule->dedup)
-        buf_add_hex_u64(&b, m->fp);
+        buf_add_hex_u64(&b, report->fp);
     sha256_hex(b.p, b.n, hex);
     subject.key = arena_str(a, (struct str){hex, DEDUP_KEY_N});
     return subject;
 }
 
-struct str incident_key_of(const struct global *g, const struct member *m, struct arena *a)
+struct str incident_key_of(const struct global *g, const struct report *report, struct arena *a)
 {
-    return subject_of(g, m, a).key;
+    return subject_of(g, report, a).key;
 }
 
 static void add_detail(struct buf *b, const struct incident *i, struct str name, struct str value)
@@ -66,18 +66,18 @@ static void add_detail(struct buf *b, const struct incident *i, struct str name,
     buf_add_fmt(b, "%s" STR_FMT, b->n > 0 ? ", " : "", STR_ARG(value));
 }
 
-/* All members have the same values for the rule's labels, so any of them will do. */
+/* All reports have the same values for the rule's labels, so any of them will do. */
 struct str incident_detail(const struct incident *i, struct arena *a)
 {
-    const struct member *m = TAILQ_FIRST(&i->members);
+    const struct report *report = TAILQ_FIRST(&i->reports);
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (m == NULL || i->rule == NULL)
+    if (report == NULL || i->rule == NULL)
         return STR_EMPTY;
     for (size_t n = 0; i->rule->dedup && n < i->rule->by_n; n++)
-        add_detail(&b, i, i->rule->by[n], labels_get(m->s.labels, i->rule->by[n]));
-    for (size_t n = 0; !i->rule->dedup && n < m->s.labels.n; n++)
-        add_detail(&b, i, m->s.labels.v[n].name, m->s.labels.v[n].value);
+        add_detail(&b, i, i->rule->by[n], labels_get(report->s.labels, i->rule->by[n]));
+    for (size_t n = 0; !i->rule->dedup && n < report->s.labels.n; n++)
+        add_detail(&b, i, report->s.labels.v[n].name, report->s.labels.v[n].value);
     if (b.n == 0)
         return STR_EMPTY;
     return arena_str(a, (struct str){b.p, utf8_truncated_length(buf_str(&b), DETAIL_BYTES_MAX)});

@@ -6,7 +6,7 @@
 struct arena;
 struct global;
 struct incident;
-struct member;
+struct report;
 struct team;
 
 /* The properties that an alert determines for its incident. */
@@ -19,14 +19,14 @@ struct subject {
     struct str rule, title;
 };
 
-/* Returns the subject of the incident that the member belongs to. The strings are allocated in the
+/* Returns the subject of the incident that the report belongs to. The strings are allocated in the
  * arena or borrowed from the alert and the configuration. */
-struct subject subject_of(const struct global *g, const struct member *m, struct arena *a);
-/* Returns the title that an incident has once the member has joined it. */
-struct str title_with(struct str title, const struct member *m, struct arena *a);
+struct subject subject_of(const struct global *g, const struct report *report, struct arena *a);
+/* Returns the title that an incident has once the report has joined it. */
+struct str title_with(struct str title, const struct report *report, struct arena *a);
 
-/* Returns the member's dedup key under the current configuration, allocated in the arena. */
-struct str incident_key_of(const struct global *g, const struct member *m, struct arena *a);
+/* Returns the report's dedup key under the current configuration, allocated in the arena. */
+struct str incident_key_of(const struct global *g, const struct report *report, struct arena *a);
 
 /* Returns the label values that distinguish the incident from others with the same title, such as
  * "db" for the label service="db". Returns "" if there are none. */

@@ -75,37 +75,37 @@ unsigned incident_severity(const struct global *g, const struct incident *i)
 {
     unsigned max = SEVERITY_NONE;
     bool all = incident_has_open_request(i) && incident_alerts_suppressed(g, i);
-    struct member *m;
+    struct report *report;
 
     if (i->system != NULL)
         return severity_of(labels_get(i->system->labels, STR("severity")));
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
         unsigned s;
 
-        if (member_suppressed(m) && !all)
+        if (report_suppressed(report) && !all)
             continue;
-        s = severity_of(labels_get(m->s.labels, STR("severity")));
+        s = severity_of(labels_get(report->s.labels, STR("severity")));
         if (s > max)
             max = s;
         if (max == SEVERITY_CRITICAL)
-            break; /* Even with thousands of members, the first one is usually critical. */
+            break; /* Even with thousands of reports, the first one is usually critical. */
     }
     return max;
 }
 
 static int64_t most_rises(const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
     int64_t most = 0;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
         int64_t rises;
 
         /* Such senders have incidents of their own, so an evaluator's storm needs no search. */
-        if (!member_is_from_sender(m))
+        if (!report_is_from_sender(report))
             break;
-        if (!member_suppressed(m) &&
-            str_to_i64(labels_get(m->s.labels, STR("severity_rises")), &rises))
+        if (!report_suppressed(report) &&
+            str_to_i64(labels_get(report->s.labels, STR("severity_rises")), &rises))
             most = max_i64(most, min_i64(rises, UINT16_MAX));
     }
     return most;
@@ -175,20 +175,22 @@ void incident_log(const struct incident *i, struct out *out, const char *cause)
 
 void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *k)
 {
-    /* Avoids adding a stream repeatedly, because thousands of members come from a few streams. */
+    /* Avoids adding a stream repeatedly, because thousands of reports come from a few streams. */
     const struct stream *last = NULL;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        ANALYZER_ASSUME(m->stream != NULL);
-        if (m->stream != last)
-            stream_cursors_add(k, str_from(m->stream->uuid), stream_known(m->stream));
-        last = m->stream;
-        if (m->joined.epoch == stream_known(last)->epoch &&
-            m->joined.episode > stream_known(last)->cursor)
-            stream_cursors_add_row(k, str_from(last->uuid), m->joined.epoch, m->joined.episode);
-        if (m->s.epoch >= stream_known(last)->epoch && m->s.episode > stream_known(last)->cursor)
-            stream_cursors_add_row(k, str_from(last->uuid), m->s.epoch, m->s.episode);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        ANALYZER_ASSUME(report->stream != NULL);
+        if (report->stream != last)
+            stream_cursors_add(k, str_from(report->stream->uuid), stream_known(report->stream));
+        last = report->stream;
+        if (report->joined.epoch == stream_known(last)->epoch &&
+            report->joined.episode > stream_known(last)->cursor)
+            stream_cursors_add_row(k, str_from(last->uuid), report->joined.epoch,
+                                   report->joined.episode);
+        if (report->s.epoch >= stream_known(last)->epoch &&
+            report->s.episode > stream_known(last)->cursor)
+            stream_cursors_add_row(k, str_from(last->uuid), report->s.epoch, report->s.episode);
     }
 }
 
@@ -235,16 +237,16 @@ const struct team *incident_expected_owner(const struct global *g, const struct 
 {
     const struct team *current = global_config_find_team(node_config(g), str_from(i->team_name));
     const struct team *all = NULL;
-    const struct member *m;
+    const struct report *report;
 
     if (i->system != NULL)
         return system_alert_team(node_config(g), i->system->labels);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
         const struct team *t;
 
-        if (!m->holds_open)
+        if (!report->holds_open)
             continue;
-        t = team_owner(node_config(g), m->s.labels);
+        t = team_owner(node_config(g), report->s.labels);
         if (t == current)
             return current;
         all = all == NULL ? t : team_common_ancestor(all, t);

@@ -50,7 +50,7 @@
 
 struct global;
 struct inhibition_entry;
-struct member;
+struct report;
 struct rule;
 struct system_alert;
 struct team;
@@ -76,7 +76,7 @@ struct incident_inhibition {
     /* The next step waits until this time for the first page of a source. 0 if it does not wait. */
     int64_t wait_until_mono_ms;
     int64_t source_mono_ms; /* When the incident last resolved as an active source, or 0. */
-    bool was_source;        /* `source_mono_ms` is set. Unlike the other members, this is stored. */
+    bool was_source;        /* `source_mono_ms` is set. Unlike the other reports, this is stored. */
     int64_t acked_mono_ms;  /* When the incident was last seen to be acknowledged. */
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
@@ -115,21 +115,21 @@ struct incident {
     struct {
         char **v;
         size_t n, cap;
-    } sites; /* Sorted names of all sites that have had a member in this generation. */
+    } sites; /* Sorted names of all sites that have had a report in this generation. */
 
-    /* ---- incident/firing_by_site.c: the firing members, indexed by site ---- */
-    TAILQ_HEAD(, member) holding;   /* The members that hold the incident open, grouped by site. */
+    /* ---- incident/firing_by_site.c: the firing reports, indexed by site ---- */
+    TAILQ_HEAD(, report) holding;   /* The reports that hold the incident open, grouped by site. */
     int64_t newest_episode_mono_ms; /* No episode in `holding` began after this time. */
     /* Hashes of the episodes in `holding`, and of those among them that an ack covers although they
-     * began after their member joined. */
+     * began after their report joined. */
     uint64_t holding_hash, returned_hash;
     struct {
         struct firing_site {
             const struct site *site;
-            struct member *member;
+            struct report *report;
         } * v;
         size_t n, cap;
-    } firing_sites; /* The first member of each site in `holding`, sorted by site name. */
+    } firing_sites; /* The first report of each site in `holding`, sorted by site name. */
 
     /* ---- incident/standing.c: the suppressed alerts ---- */
     struct incident_standings standings;
@@ -175,11 +175,11 @@ struct incident {
     /* ---- inhibition/inhibition.c ---- */
     struct incident_inhibition inhibition;
 
-    /* ---- lifecycle/lifecycle.c: subject, members and state ---- */
+    /* ---- lifecycle/lifecycle.c: subject, reports and state ---- */
     char *rule_name, *title;
-    struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
-    TAILQ_HEAD(, member) members;
-    size_t members_n;
+    struct system_alert *system; /* Owned. Set only for a system incident, which has no reports. */
+    TAILQ_HEAD(, report) reports;
+    size_t reports_n;
     int64_t opened_wall_ms, resolved_wall_ms;
     /* Start of the reopen window. It is monotonic so that a jump of the wall clock cannot split an
      * incident in two. */
@@ -236,7 +236,7 @@ bool incident_is_at_wait_step(const struct incident *i);
 const struct team *team_common_ancestor(const struct team *a, const struct team *b);
 /* Returns "triggered", "acknowledged" or "resolved". */
 const char *incident_state(const struct incident *i);
-/* Returns the highest severity among the firing members that are not suppressed. For a system
+/* Returns the highest severity among the firing reports that are not suppressed. For a system
  * incident, returns the severity of its alert. */
 unsigned incident_severity(const struct global *g, const struct incident *i);
 unsigned severity_of(struct str label);
@@ -250,8 +250,8 @@ bool incident_add_site(struct incident *i, struct str site);
 void incident_bind(struct global *g, struct incident *i);
 void incident_log(const struct incident *i, struct out *out, const char *cause);
 
-/* Adds to `k` the rows that this node has received from each stream that has a member in the
- * incident. A member's own row is added separately if it has overtaken earlier rows of its
+/* Adds to `k` the rows that this node has received from each stream that has a report in the
+ * incident. A report's own row is added separately if it has overtaken earlier rows of its
  * stream. */
 void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *k);
 

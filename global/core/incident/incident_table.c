@@ -122,7 +122,7 @@ struct incident *incident_new(struct global *g, struct dedup *d, uint64_t genera
     memcpy(i->dedup_key, d->key, DEDUP_KEY_N);
     i->generation = generation;
     shared_incident_init(&i->shared);
-    TAILQ_INIT(&i->members);
+    TAILQ_INIT(&i->reports);
     TAILQ_INIT(&i->holding);
     TAILQ_INIT(&i->pages);
     incident_make_id(i->id, str_from(i->dedup_key), generation);

@@ -25,19 +25,19 @@ bool incident_has_open_request(const struct incident *i)
     return incident_outranks(i);
 }
 
-bool member_may_page(const struct member *m)
+bool report_may_page(const struct report *report)
 {
-    return !member_suppressed(m) || incident_has_open_request(m->incident);
+    return !report_suppressed(report) || incident_has_open_request(report->incident);
 }
 
 bool incident_alerts_suppressed(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->system != NULL)
         return global_silences_mute(g, i->system->labels, incident_assigned_team(g, i));
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!member_suppressed(m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!report_suppressed(report))
             return false;
     }
     return true;

@@ -26,4 +26,4 @@ bool incident_outranks(const struct incident *i);
 /* Works like incident_outranks, but also counts added responders who have not answered. */
 bool incident_has_open_request(const struct incident *i);
 /* Returns whether any page may be sent for the alert, so that its site needs a paging node. */
-bool member_may_page(const struct member *m);
+bool report_may_page(const struct report *report);

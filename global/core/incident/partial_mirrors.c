@@ -59,16 +59,16 @@ static uint64_t site_of_stream(const struct splitter *s, struct str uuid)
 
 static void index_alerts(struct splitter *s, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct str name = str_from(m->stream->site->name);
-        uint64_t site = site_id(m->stream->site);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        struct str name = str_from(report->stream->site->name);
+        uint64_t site = site_id(report->stream->site);
 
-        *VEC_PUSH(&s->alerts) = (struct alert_site){firing_alert_id(name, m->fp), site};
+        *VEC_PUSH(&s->alerts) = (struct alert_site){firing_alert_id(name, report->fp), site};
         if (i->forced)
-            *VEC_PUSH(&s->alerts) =
-                (struct alert_site){standby_site_firing_id(name, m->fp, m->s.starts_wall_ms), site};
+            *VEC_PUSH(&s->alerts) = (struct alert_site){
+                standby_site_firing_id(name, report->fp, report->s.starts_wall_ms), site};
     }
     if (s->alerts.n > 1)
         qsort(s->alerts.v, s->alerts.n, sizeof(*s->alerts.v), order_by_u64);
@@ -195,7 +195,7 @@ static void split_object(struct splitter *s)
             split_alerts(s);
         else
             end_piece(s, read_value(s), ALL_SITES);
-        if (s->pieces.n == 2) /* The first member is "abridged". */
+        if (s->pieces.n == 2) /* The first report is "abridged". */
             end_piece(s, STR(PARTIAL_MEMBER), ALL_SITES);
     }
     end_piece(s, STR("}"), ALL_SITES);

@@ -6,52 +6,54 @@
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 
-/* ---- the standing of a member ---- */
+/* ---- the standing of a report ---- */
 
-bool standing_is_suppressed(const struct member *m)
+bool standing_is_suppressed(const struct report *report)
 {
-    return m->silenced || (member_suppressed(m) && !str_eq_c(m->s.suppressed, FORWARD_WAIT_CAUSE));
+    return report->silenced ||
+           (report_suppressed(report) && !str_eq_c(report->s.suppressed, FORWARD_WAIT_CAUSE));
 }
 
-void standing_set(const struct global *g, struct member *m, enum standing standing)
+void standing_set(const struct global *g, struct report *report, enum standing standing)
 {
-    if (m->held) {
-        ANALYZER_ASSUME(m->incident != NULL);
-        m->incident->standings.firing[m->suppression.standing]--;
-        m->incident->standings.firing[standing]++;
-        m->incident->standings.has_left_out |= standing != STANDING_UNSUPPRESSED;
+    if (report->held) {
+        ANALYZER_ASSUME(report->incident != NULL);
+        report->incident->standings.firing[report->suppression.standing]--;
+        report->incident->standings.firing[standing]++;
+        report->incident->standings.has_left_out |= standing != STANDING_UNSUPPRESSED;
     }
-    if (member_is_left_out(m) && standing == STANDING_UNSUPPRESSED)
-        m->suppression.ended_wall_ms = node_now(g).wall_ms;
-    m->suppression.standing = standing;
+    if (report_is_left_out(report) && standing == STANDING_UNSUPPRESSED)
+        report->suppression.ended_wall_ms = node_now(g).wall_ms;
+    report->suppression.standing = standing;
 }
 
-void standing_begin(const struct global *g, struct member *m)
+void standing_begin(const struct global *g, struct report *report)
 {
     enum standing standing = STANDING_BYSTANDER;
 
     /* The incident may already be about this alert, as another edge has reported it. */
-    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
-        if (p->held && p->incident == m->incident && !member_is_bystander(p))
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
+        if (p->held && p->incident == report->incident && !report_is_bystander(p))
             standing = STANDING_SUPPRESSED;
     }
-    m->suppression.spans_gap = false;
-    standing_set(g, m, standing_is_suppressed(m) ? standing : STANDING_UNSUPPRESSED);
+    report->suppression.spans_gap = false;
+    standing_set(g, report, standing_is_suppressed(report) ? standing : STANDING_UNSUPPRESSED);
 }
 
-bool standing_update(const struct global *g, struct member *m)
+bool standing_update(const struct global *g, struct report *report)
 {
-    if (standing_is_suppressed(m) == member_is_left_out(m))
+    if (standing_is_suppressed(report) == report_is_left_out(report))
         return false;
     /* For a resolved incident, a bystander begins to fire when its suppression ends. */
-    if (member_is_bystander(m) && m->incident != NULL && m->incident->resolved &&
-        !m->incident->forced) {
-        m->firing.previous = (struct time_span){LONG_AGO_MS, LONG_AGO_MS};
-        if (m->suppression.spans_gap)
-            m->firing.episode.from_mono_ms = m->incident->newest_episode_mono_ms =
+    if (report_is_bystander(report) && report->incident != NULL && report->incident->resolved &&
+        !report->incident->forced) {
+        report->firing.previous = (struct time_span){LONG_AGO_MS, LONG_AGO_MS};
+        if (report->suppression.spans_gap)
+            report->firing.episode.from_mono_ms = report->incident->newest_episode_mono_ms =
                 node_now(g).mono_ms;
     }
-    standing_set(g, m, member_is_left_out(m) ? STANDING_UNSUPPRESSED : STANDING_SUPPRESSED);
+    standing_set(g, report,
+                 report_is_left_out(report) ? STANDING_UNSUPPRESSED : STANDING_SUPPRESSED);
     return true;
 }
 
@@ -75,22 +77,22 @@ int64_t incident_bystanders_move_mono(const struct global *g, const struct incid
 size_t incident_left_count(const struct incident *i)
 {
     size_t n = i->standings.moved;
-    const struct member *m;
+    const struct report *report;
 
     if (!i->resolved || i->forced)
         return 0;
-    TAILQ_FOREACH (m, &i->holding, holding_link)
-        n += !member_is_duplicate(m, i);
+    TAILQ_FOREACH (report, &i->holding, holding_link)
+        n += !report_is_duplicate(report, i);
     return n;
 }
 
-static bool add_site(struct id_map *sites, const struct member *m)
+static bool add_site(struct id_map *sites, const struct report *report)
 {
-    uint64_t id = str_hash(str_from(m->stream->site->name));
+    uint64_t id = str_hash(str_from(report->stream->site->name));
 
     if (id_map_next(sites, id, NULL) != NULL)
         return false;
-    id_map_add(sites, id, (uintptr_t)m);
+    id_map_add(sites, id, (uintptr_t)report);
     return true;
 }
 
@@ -99,17 +101,17 @@ size_t incident_unsuppressed_site_count(const struct incident *i)
 {
     struct id_map seen = {0};
     size_t n = i->sites.n;
-    const struct member *m;
+    const struct report *report;
 
     if (!i->standings.has_left_out)
         return n;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (!member_is_left_out(m))
-            (void)add_site(&seen, m);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (!report_is_left_out(report))
+            (void)add_site(&seen, report);
     }
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (member_is_left_out(m) && add_site(&seen, m))
-            n -= incident_has_site(i, member_site(m));
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report_is_left_out(report) && add_site(&seen, report))
+            n -= incident_has_site(i, report_site(report));
     }
     id_map_clear(&seen);
     return n;

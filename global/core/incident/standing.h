@@ -8,21 +8,21 @@
 #include "global/core/sites/reported_alerts.h"
 
 struct incident_standings {
-    size_t firing[STANDINGS]; /* The number of members in `holding` with each standing. */
-    bool has_left_out;        /* A member has been suppressed. */
+    size_t firing[STANDINGS]; /* The number of reports in `holding` with each standing. */
+    bool has_left_out;        /* A report has been suppressed. */
     bool had_only_bystanders; /* The incident was open at its last change, with no other alerts. */
     unsigned moved; /* The number of alerts that have moved on from the resolved incident. */
 };
 
 /* Returns whether the alert is suppressed now, apart from a wait for group_wait. */
-bool standing_is_suppressed(const struct member *m);
-void standing_set(const struct global *g, struct member *m, enum standing standing);
-/* Sets the standing of a firing member that has just joined its incident. */
-void standing_begin(const struct global *g, struct member *m);
-/* Follows the suppression of a firing member. Returns whether its standing has changed. */
-bool standing_update(const struct global *g, struct member *m);
+bool standing_is_suppressed(const struct report *report);
+void standing_set(const struct global *g, struct report *report, enum standing standing);
+/* Sets the standing of a firing report that has just joined its incident. */
+void standing_begin(const struct global *g, struct report *report);
+/* Follows the suppression of a firing report. Returns whether its standing has changed. */
+bool standing_update(const struct global *g, struct report *report);
 
-/* Returns the number of firing members that are not bystanders. */
+/* Returns the number of firing reports that are not bystanders. */
 size_t incident_involved_count(const struct incident *i);
 /* Returns whether the incident has resolved by itself, and still has firing alerts. */
 bool incident_holds_bystanders(const struct incident *i);

@@ -24,26 +24,26 @@ static int quietness(const struct rule *rule)
            (rule->outside_hours == OUTSIDE_HOURS_WAIT);
 }
 
-void urgency_add_alert(const struct global *g, struct incident *i, const struct member *m)
+void urgency_add_alert(const struct global *g, struct incident *i, const struct report *report)
 {
     const struct rule *rule;
 
     if (i->urgency_rule != NULL && quietness(i->urgency_rule) == 0)
         return;
-    if (standing_is_suppressed(m)) /* M9 */
+    if (standing_is_suppressed(report)) /* M9 */
         return;
-    rule = rule_for(node_config(g), m->s.labels);
+    rule = rule_for(node_config(g), report->s.labels);
     if (i->urgency_rule == NULL || quietness(rule) < quietness(i->urgency_rule))
         i->urgency_rule = rule;
 }
 
 void urgency_bind(const struct global *g, struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     i->urgency_rule = NULL;
-    TAILQ_FOREACH (m, &i->holding, holding_link)
-        urgency_add_alert(g, i, m);
+    TAILQ_FOREACH (report, &i->holding, holding_link)
+        urgency_add_alert(g, i, report);
 }
 
 static bool was_raised(const struct incident *i)

@@ -8,13 +8,13 @@
 
 struct global;
 struct incident;
-struct member;
+struct report;
 struct rule;
 struct team;
 
 /* These functions maintain `urgency_rule`, after a reload and when an alert begins to fire. */
 void urgency_bind(const struct global *g, struct incident *i);
-void urgency_add_alert(const struct global *g, struct incident *i, const struct member *m);
+void urgency_add_alert(const struct global *g, struct incident *i, const struct report *report);
 
 /* An incident that waits for support hours has low urgency, which applies to added responders. */
 bool incident_is_low_urgency(const struct global *g, const struct incident *i);

@@ -108,15 +108,16 @@ void inhibition_restore(struct global *g, struct incident *i)
 {
     int64_t age_ms = node_now(g).wall_ms - i->resolved_wall_ms;
     int64_t ended_ms = max_i64(node_now(g).mono_ms - age_ms, incident_doubt_until_mono(g, i));
-    struct member *m;
+    struct report *report;
 
     if (!i->inhibition.was_source || age_ms < 0 ||
         node_now(g).mono_ms - ended_ms >= INHIBITION_LINGER_MS)
         return;
     i->inhibition.source_mono_ms = ended_ms;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->s.in_doubt || m->changed_wall_ms > node_now(g).wall_ms - INHIBITION_LINGER_MS)
-            m->stopped_mono_ms = i->inhibition.source_mono_ms;
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->s.in_doubt ||
+            report->changed_wall_ms > node_now(g).wall_ms - INHIBITION_LINGER_MS)
+            report->stopped_mono_ms = i->inhibition.source_mono_ms;
     }
     inhibition_review(g, i);
 }
@@ -176,13 +177,13 @@ static enum source_rank rank_of(enum source_state state, bool shadowed)
 /* Returns whether the incident has resolved, or the last of its unsuppressed alerts has. */
 static bool has_ended(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->resolved || !incident_alerts_suppressed(g, i))
         return i->resolved;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->stopped_mono_ms >= node_now(g).mono_ms &&
-            node_now(g).wall_ms - m->s.ends_wall_ms < INHIBITION_WAIT_MS)
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->stopped_mono_ms >= node_now(g).mono_ms &&
+            node_now(g).wall_ms - report->s.ends_wall_ms < INHIBITION_WAIT_MS)
             return true;
     }
     return outlasts_resolve(g, i);

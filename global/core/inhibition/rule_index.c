@@ -263,15 +263,15 @@ static struct labels system_labels(struct rule_index *ix, struct labels l)
 /* Returns whether another edge of the site has resolved the alert. An unreachable edge's copy keeps
  * the incident open, which is safe, but it must not keep other incidents from paging. An alert that
  * only timed out at the other edge counts once its own edge is silent. */
-static bool is_outdated(const struct member *m)
+static bool is_outdated(const struct report *report)
 {
-    return (m->doubted && member_stale(m)) || member_resolved_elsewhere(m) != NULL;
+    return (report->doubted && report_stale(report)) || report_resolved_elsewhere(report) != NULL;
 }
 
 void rule_index_update(const struct global *g, struct rule_index *ix, struct index_entry *e,
                        bool may_be_target)
 {
-    const struct member *m;
+    const struct report *report;
     bool is_target = may_be_target;
     bool has_audible = false;
 
@@ -284,20 +284,20 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
             add_source_alert(ix, e, l);
         is_target = is_target && add_target_alert(ix, e, l);
     }
-    TAILQ_FOREACH (m, &e->incident->holding, holding_link) {
-        if (member_suppressed(m))
+    TAILQ_FOREACH (report, &e->incident->holding, holding_link) {
+        if (report_suppressed(report))
             continue;
         has_audible = true;
-        if (!is_outdated(m))
-            add_source_alert(ix, e, m->s.labels);
-        is_target = is_target && add_target_alert(ix, e, m->s.labels);
+        if (!is_outdated(report))
+            add_source_alert(ix, e, report->s.labels);
+        is_target = is_target && add_target_alert(ix, e, report->s.labels);
     }
-    TAILQ_FOREACH (m, &e->incident->members, incident_link) {
+    TAILQ_FOREACH (report, &e->incident->reports, incident_link) {
         /* Targets also wait for a source whose edge has yet to report the end of a silence. */
-        if ((m->holds_open && !has_audible && m->silenced_by_copy && !m->silenced) ||
-            (m->stopped_mono_ms != 0 &&
-             node_now(g).mono_ms - m->stopped_mono_ms < INHIBITION_LINGER_MS))
-            add_source_alert(ix, e, m->s.labels);
+        if ((report->holds_open && !has_audible && report->silenced_by_copy && !report->silenced) ||
+            (report->stopped_mono_ms != 0 &&
+             node_now(g).mono_ms - report->stopped_mono_ms < INHIBITION_LINGER_MS))
+            add_source_alert(ix, e, report->s.labels);
     }
     end_sources(ix, e);
     if (!is_target)

@@ -59,15 +59,15 @@ static bool is_page_under_way(const struct global *g, const struct incident *i, 
  * silent site does not count while another node has the site's paging duty. */
 static bool is_confirmed(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (first->site->silent &&
             node_status_next_on_duty(g, str_from(first->site->name), NULL) != NULL)
             return false;
     }
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (reports_inhibit_until_mono(g, m->stream) > node_now(g).mono_ms)
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (reports_inhibit_until_mono(g, report->stream) > node_now(g).mono_ms)
             return true;
     }
     return i->system != NULL;

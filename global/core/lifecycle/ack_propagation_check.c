@@ -15,24 +15,25 @@ static bool may_page_on_standby(const struct global *g, const struct incident *i
     return !mirror_confirmed_by_group(g, incident_id(i), s) && !node_status_group_on_duty(g, s);
 }
 
-/* Returns the next firing member after `after` whose group may keep paging on standby, or NULL.
+/* Returns the next firing report after `after` whose group may keep paging on standby, or NULL.
  * Pass NULL to start. */
-static const struct member *next_unreached(const struct global *g, const struct incident *i,
-                                           bool only_silent, const struct member *after)
+static const struct report *next_unreached(const struct global *g, const struct incident *i,
+                                           bool only_silent, const struct report *after)
 {
     const struct stream *seen = after != NULL ? after->stream : NULL;
-    const struct member *m = after != NULL ? after : TAILQ_FIRST(&i->members);
+    const struct report *report = after != NULL ? after : TAILQ_FIRST(&i->reports);
     bool may_return = incident_is_in_gap(g, i);
 
-    for (; m != NULL; m = TAILQ_NEXT(m, incident_link)) {
-        if ((seen != NULL && seen->site == m->stream->site && stream_same_group(seen, m->stream)) ||
-            !(m->holds_open || may_return) || member_suppressed(m))
+    for (; report != NULL; report = TAILQ_NEXT(report, incident_link)) {
+        if ((seen != NULL && seen->site == report->stream->site &&
+             stream_same_group(seen, report->stream)) ||
+            !(report->holds_open || may_return) || report_suppressed(report))
             continue;
-        /* Skip further members of this group, because thousands of members come from a few groups.
+        /* Skip further reports of this group, because thousands of reports come from a few groups.
          */
-        seen = m->stream;
+        seen = report->stream;
         if ((!only_silent || group_silent(seen)) && may_page_on_standby(g, i, seen))
-            return m;
+            return report;
     }
     return NULL;
 }
@@ -41,9 +42,9 @@ enum propagation ack_propagation_status(const struct global *g, const struct inc
 {
     enum propagation ret = PROPAGATION_COMPLETE;
 
-    for (const struct member *m = next_unreached(g, i, false, NULL); m != NULL;
-         m = next_unreached(g, i, false, m)) {
-        if (!group_silent(m->stream))
+    for (const struct report *report = next_unreached(g, i, false, NULL); report != NULL;
+         report = next_unreached(g, i, false, report)) {
+        if (!group_silent(report->stream))
             return PROPAGATION_PENDING;
         ret = PROPAGATION_CUT_OFF;
     }
@@ -56,18 +57,18 @@ bool ack_propagation_write_sites(const struct global *g, const struct incident *
     const struct site *listed[LISTED_SITES_MAX];
     size_t n = 0;
 
-    for (const struct member *m = next_unreached(g, i, silent, NULL);
-         m != NULL && n < LISTED_SITES_MAX; m = next_unreached(g, i, silent, m)) {
+    for (const struct report *report = next_unreached(g, i, silent, NULL);
+         report != NULL && n < LISTED_SITES_MAX; report = next_unreached(g, i, silent, report)) {
         bool skip = false;
 
         for (size_t k = 0; k < n; k++)
-            skip |= listed[k] == m->stream->site;
+            skip |= listed[k] == report->stream->site;
         if (skip)
             continue;
         if (n == 0)
             json_key_array(w, "cut_off");
-        listed[n++] = m->stream->site;
-        json_add_str(w, str_from(m->stream->site->name));
+        listed[n++] = report->stream->site;
+        json_add_str(w, str_from(report->stream->site->name));
     }
     if (n > 0)
         json_close_array(w);

@@ -31,20 +31,20 @@
 
 static bool covers_new_alerts(const struct global *g, const struct incident *i, const struct ack *a)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->new_alerts && member_is_in_set(g, m, &a->firings))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->new_alerts && report_is_in_set(g, report, &a->firings))
             return true;
     }
     return false;
 }
 
 static bool has_ended_at_all_edges(const struct global *g, const struct incident *i,
-                                   const struct member *m)
+                                   const struct report *report)
 {
-    for (const struct member *p = NULL; (p = member_next_report(m, p)) != NULL;) {
-        if (p->incident == i && (p->s.firing || member_is_in_gap(g, i, p)))
+    for (const struct report *p = NULL; (p = report_next_of_alert(report, p)) != NULL;) {
+        if (p->incident == i && (p->s.firing || report_is_in_gap(g, i, p)))
             return false;
     }
     return true;
@@ -54,12 +54,12 @@ static bool has_ended_at_all_edges(const struct global *g, const struct incident
  * only because an earlier page named it. */
 static void unlist_ended_alerts(const struct global *g, const struct incident *i, struct ack *a)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        uint64_t alert = member_firing(m).alert;
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        uint64_t alert = report_firing(report).alert;
 
-        if (!has_ended_at_all_edges(g, i, m))
+        if (!has_ended_at_all_edges(g, i, report))
             continue;
         firing_set_unlist(&a->firings, alert);
         for (size_t n = a->alerts.n; n-- > 0;) {
@@ -180,18 +180,18 @@ bool incident_awaits_ack(const struct global *g, const struct incident *i, struc
 
 /* The answer also waits for earlier acknowledgements, so that a retry after status 202 is not
  * confirmed too early. */
-void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
+void digest_acknowledge(struct global *g, const struct digest_members *reports, struct str user,
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out)
 {
-    struct incident **open = ARENA_ARRAY(out_arena(out), struct incident *, members->n);
-    struct ack_counts counts = {.missing = members->missing};
+    struct incident **open = ARENA_ARRAY(out_arena(out), struct incident *, reports->n);
+    struct ack_counts counts = {.missing = reports->missing};
     size_t open_n = 0;
 
-    for (size_t n = 0; n < members->n; n++) {
-        struct incident *i = members->v[n];
+    for (size_t n = 0; n < reports->n; n++) {
+        struct incident *i = reports->v[n];
         struct answer_scope scope = answer_scope(
-            g, i, (struct message_ref){.user = user, .sent_wall_ms = members->sent_wall_ms});
+            g, i, (struct message_ref){.user = user, .sent_wall_ms = reports->sent_wall_ms});
         const char *outdated = scope.outdated;
 
         if (!incident_accepts_answers(g, i)) {

@@ -35,7 +35,7 @@ bool answer_covers_more(const struct global *g, const struct incident *i,
  * incident reopened. */
 bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user);
 /* Acknowledges the incidents of a digest that await it, and answers the request with `answer`. */
-void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
+void digest_acknowledge(struct global *g, const struct digest_members *reports, struct str user,
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out);
 

@@ -28,33 +28,35 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
     incident_changed(g, i);
 }
 
-/* Returns whether `known` includes the member's current firing, as reported by any edge of its
+/* Returns whether `known` includes the report's current firing, as reported by any edge of its
  * site. A node that receives the report after the resolve must reach the same result (M7). */
-static bool was_known(const struct member *m, const struct stream_cursors *known,
+static bool was_known(const struct report *report, const struct stream_cursors *known,
                       int64_t resolved_wall_ms)
 {
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
         /* Without a resolve in between, the episode began with the known report. */
-        const struct member *first = same->holds_open && m->previous_ends_wall_ms == 0 ? same : m;
+        const struct report *first =
+            same->holds_open && report->previous_ends_wall_ms == 0 ? same : report;
 
-        if (same->incident == m->incident && member_start_wall_ms(first) <= resolved_wall_ms &&
-            is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms) &&
+        if (same->incident == report->incident && report_start_wall_ms(first) <= resolved_wall_ms &&
+            is_same_firing(same->s.starts_wall_ms, report->s.starts_wall_ms) &&
             stream_cursors_has(known, same->stream->uuid, same->joined.epoch, same->joined.episode))
             return true;
     }
-    return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode);
+    return stream_cursors_has(known, report->stream->uuid, report->s.epoch, report->s.episode);
 }
 
 /* I4: an answer that was given across a partition follows its firing into the next incident. */
-static void carry_answers(struct global *g, const struct incident *from, const struct member *m)
+static void carry_answers(struct global *g, const struct incident *from,
+                          const struct report *report)
 {
-    struct incident *to = m->incident;
+    struct incident *to = report->incident;
 
     VEC_EACH (&from->acks, const struct ack, a) {
         struct ack copy = *a;
 
         if (a->revoked || a->lapsed || ack_find(to, str_from(a->id)) != NULL ||
-            !member_episode_is_in_set(m, &a->firings))
+            !report_episode_is_in_set(report, &a->firings))
             continue;
         copy.gaps = to->ends.gaps;
         copy.run = to->at.run;
@@ -69,43 +71,43 @@ void incident_move_unforced_alerts(struct global *g, struct incident *i,
                                    const struct stream_cursors *known, int64_t since_wall_ms,
                                    struct out *out)
 {
-    size_t left = i->members_n; /* A member that stays resolved moves to the end of the list. */
-    struct member *m, *next;
+    size_t left = i->reports_n; /* A report that stays resolved moves to the end of the list. */
+    struct report *report, *next;
 
-    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+    TAILQ_FOREACH_SAFE (report, &i->reports, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!m->holds_open || (known != NULL ? was_known(m, known, since_wall_ms)
-                                             : m->s.first_seen_wall_ms <= since_wall_ms))
+        if (!report->holds_open || (known != NULL ? was_known(report, known, since_wall_ms)
+                                                  : report->s.first_seen_wall_ms <= since_wall_ms))
             continue;
-        lifecycle_join(g, m, out);
-        carry_answers(g, i, m);
-        member_put(g, m, out);
+        lifecycle_join(g, report, out);
+        carry_answers(g, i, report);
+        report_put(g, report, out);
     }
 }
 
 void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *other,
                                   struct out *out)
 {
-    struct member *m, *next;
-    size_t left = other->members_n;
+    struct report *report, *next;
+    size_t left = other->reports_n;
     bool is_later = other->generation > i->generation;
     bool all_forced = !is_later && !TAILQ_EMPTY(&other->holding);
 
-    TAILQ_FOREACH (m, &other->holding, holding_link)
-        all_forced = all_forced && forced_alerts_contain(i, m);
+    TAILQ_FOREACH (report, &other->holding, holding_link)
+        all_forced = all_forced && forced_alerts_contain(i, report);
     if (all_forced && !other->resolved)
         lifecycle_resolve(g, other, "superseded",
                           "a later occurrence of the incident was resolved manually", STR_EMPTY,
                           out);
-    TAILQ_FOREACH_SAFE (m, &other->members, incident_link, next) {
+    TAILQ_FOREACH_SAFE (report, &other->reports, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!m->holds_open ||
-            !(is_later ? forced_alerts_match_exactly(i, m) : forced_alerts_contain(i, m)))
+        if (!report->holds_open ||
+            !(is_later ? forced_alerts_match_exactly(i, report) : forced_alerts_contain(i, report)))
             continue;
-        lifecycle_join(g, m, out);
-        member_put(g, m, out);
+        lifecycle_join(g, report, out);
+        report_put(g, report, out);
     }
 }
 

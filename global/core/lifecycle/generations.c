@@ -37,28 +37,30 @@ uint64_t generation_next(const struct global *g, const struct dedup *d)
     return d->mirror_generation + 1;
 }
 
-bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a)
+bool incident_ended_since(const struct global *g, const struct report *report, struct arena *a)
 {
-    const struct dedup *d = dedup_find(g, incident_key_of(g, m, a));
+    const struct dedup *d = dedup_find(g, incident_key_of(g, report, a));
 
     /* A node that is catching up resolves the incident long after its alerts resolved, and may not
      * have received a later firing yet. */
     if (d == NULL ||
-        (d->mirror_ended_wall_ms > 0 && member_start_wall_ms(m) > d->mirror_ended_wall_ms))
+        (d->mirror_ended_wall_ms > 0 && report_start_wall_ms(report) > d->mirror_ended_wall_ms))
         return false;
     /* M9: that resolve says nothing about an alert that may have been suppressed. */
     if (d->mirror_left_suppressed &&
-        (m->incident == NULL || member_firing(m).suppressed_until_wall_ms != 0))
+        (report->incident == NULL || report_firing(report).suppressed_until_wall_ms != 0))
         return false;
     return d->mirror_generation > 0 && d->mirror_generation >= d->generation && !d->mirror_open &&
-           !d->mirror_forced && d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;
+           !d->mirror_forced && d->mirror_resolved_wall_ms > report->s.first_seen_wall_ms;
 }
 
 /* This applies only to incidents with a single site. With several sites, the other node may have
  * resolved the incident without ever receiving this site's alerts. */
-bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a)
+bool incident_resolved_elsewhere(const struct global *g, const struct report *report,
+                                 struct arena *a)
 {
-    return m->incident != NULL && m->incident->sites.n == 1 && incident_ended_since(g, m, a);
+    return report->incident != NULL && report->incident->sites.n == 1 &&
+           incident_ended_since(g, report, a);
 }
 
 bool generation_is_untouched(const struct global *g, const struct incident *i)
@@ -92,42 +94,44 @@ void generation_reuse(struct global *g, struct incident *i)
 }
 
 /* A released report that counts again joins now, unless it has begun a new episode since. */
-static int64_t member_joins_mono(const struct global *g, const struct incident *last,
-                                 const struct member *m)
+static int64_t report_joins_mono(const struct global *g, const struct incident *last,
+                                 const struct report *report)
 {
-    int64_t began_ms = m->firing.episode.from_mono_ms;
+    int64_t began_ms = report->firing.episode.from_mono_ms;
 
-    return m->opened_mono_ms == node_now(g).mono_ms || began_ms > incident_idle_since_mono(last)
+    return report->opened_mono_ms == node_now(g).mono_ms ||
+                   began_ms > incident_idle_since_mono(last)
                ? began_ms
                : node_now(g).mono_ms;
 }
 
 int64_t generation_gap_ms(const struct global *g, const struct incident *last,
-                          const struct member *m)
+                          const struct report *report)
 {
-    if (m == NULL)
+    if (report == NULL)
         return node_now(g).mono_ms - last->resolved_mono_ms;
     /* M9: the alert has been firing all along, but has not kept the incident open. */
-    if (m->suppression.spans_gap && !ends_include(last, m))
+    if (report->suppression.spans_gap && !ends_include(last, report))
         return node_now(g).mono_ms - incident_idle_since_mono(last);
-    if (incident_has_paged_or_acked(last, m) || unrelayed_firing_peer(g, last).n > 0 ||
-        ends_include(last, m))
+    if (incident_has_paged_or_acked(last, report) || unrelayed_firing_peer(g, last).n > 0 ||
+        ends_include(last, report))
         return 0;
     /* This node's clock has gone back, so a restart has lost the age of the resolve. */
     if (last->resolved_wall_ms > node_now(g).wall_ms &&
-        m->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
+        report->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
         return node_config(g)->reopen_window_ms;
     /* An episode that a forced resolve has covered did not keep a later incident open. */
-    if (m->incident != NULL && m->incident != last && m->incident->forced)
-        return max_i64(0, member_joins_mono(g, last, m) - incident_idle_since_mono(last));
+    if (report->incident != NULL && report->incident != last && report->incident->forced)
+        return max_i64(0, report_joins_mono(g, last, report) - incident_idle_since_mono(last));
     /* The time that the alert has spent in a backlog is not part of the gap. */
-    return max_i64(
-        0, member_gap_ms(m, last->ended_wall_ms,
-                         member_joins_mono(g, last, m) - max_i64(incident_idle_since_mono(last),
-                                                                 m->firing.previous.to_mono_ms)));
+    return max_i64(0, report_gap_ms(report, last->ended_wall_ms,
+                                    report_joins_mono(g, last, report) -
+                                        max_i64(incident_idle_since_mono(last),
+                                                report->firing.previous.to_mono_ms)));
 }
 
-bool generation_continues(const struct global *g, const struct dedup *d, const struct member *m)
+bool generation_continues(const struct global *g, const struct dedup *d,
+                          const struct report *report)
 {
     const struct incident *i = d->last;
 
@@ -135,21 +139,23 @@ bool generation_continues(const struct global *g, const struct dedup *d, const s
         return d->mirror_open || reopens(g, d->mirror_resolved_wall_ms, d->mirror_forced);
     if (i == NULL || !i->resolved)
         return i != NULL;
-    if (!m->s.firing && m->s.first_seen_wall_ms <= i->resolved_wall_ms)
+    if (!report->s.firing && report->s.first_seen_wall_ms <= i->resolved_wall_ms)
         return true;
-    return i->forced ? forced_alerts_contain(i, m)
-                     : generation_gap_ms(g, i, m) < node_config(g)->reopen_window_ms;
+    return i->forced ? forced_alerts_contain(i, report)
+                     : generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms;
 }
 
-struct dedup *generation_key_for(struct global *g, struct str key, const struct member *m)
+struct dedup *generation_key_for(struct global *g, struct str key, const struct report *report)
 {
     struct dedup *d = dedup_get(g, key), *to = dedup_linked(g, d);
 
     /* The alert has been in a later incident than the linked key's newest one on any node. */
     if (to != NULL && to->last != NULL && to->last->resolved &&
-        to->mirror_generation <= to->generation && m->incident != NULL && m->incident == d->last)
+        to->mirror_generation <= to->generation && report->incident != NULL &&
+        report->incident == d->last)
         return d;
-    return to != NULL && (d->last == NULL || d->last->resolved) && generation_continues(g, to, m)
+    return to != NULL && (d->last == NULL || d->last->resolved) &&
+                   generation_continues(g, to, report)
                ? to
                : d;
 }
@@ -189,7 +195,7 @@ struct incident *generation_follow_numbering(struct global *g, const struct inci
 {
     struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
     struct incident *unused = d->last;
-    struct member *m, *next;
+    struct report *report, *next;
 
     if (remote->resolved || !restarts_numbering(g, d, remote))
         return NULL;
@@ -201,10 +207,10 @@ struct incident *generation_follow_numbering(struct global *g, const struct inci
     if (unused != NULL) {
         lifecycle_resolve(g, unused, "superseded", "another node has the incident under another ID",
                           STR_EMPTY, out);
-        TAILQ_FOREACH_SAFE (m, &unused->holding, holding_link, next) {
-            incident_remove_member(m);
-            lifecycle_join(g, m, out);
-            member_put(g, m, out);
+        TAILQ_FOREACH_SAFE (report, &unused->holding, holding_link, next) {
+            incident_remove_report(report);
+            lifecycle_join(g, report, out);
+            report_put(g, report, out);
         }
         incident_put_row(unused, out); /* The history takes the resolve from this row. */
         incident_forget(g, unused, out);

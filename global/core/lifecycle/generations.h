@@ -14,7 +14,7 @@ struct arena;
 struct dedup;
 struct global;
 struct incident;
-struct member;
+struct report;
 struct out;
 
 /* Returns the generation number for a new incident with this key. */
@@ -27,22 +27,24 @@ bool generation_is_untouched(const struct global *g, const struct incident *i);
 bool generation_is_unused(const struct global *g, const struct incident *i);
 /* Resets a resolved incident so that a new incident can reuse its generation number. */
 void generation_reuse(struct global *g, struct incident *i);
-/* Returns how long the resolved incident had no firing alert before `m`, which is NULL for an
- * alarm. It is 0 if a fact of that incident already refers to the member's episode. */
+/* Returns how long the resolved incident had no firing alert before `report`, which is NULL for an
+ * alarm. It is 0 if a fact of that incident already refers to the report's episode. */
 int64_t generation_gap_ms(const struct global *g, const struct incident *last,
-                          const struct member *m);
-/* Returns whether the firing of `m` belongs to the newest generation of `d` on any node. */
-bool generation_continues(const struct global *g, const struct dedup *d, const struct member *m);
-/* Returns the entry whose incident receives `m`, which has `key`. That is the linked entry (see
- * dedup_link) if its incident continues and `key` has no open incident. */
-struct dedup *generation_key_for(struct global *g, struct str key, const struct member *m);
+                          const struct report *report);
+/* Returns whether the firing of `report` belongs to the newest generation of `d` on any node. */
+bool generation_continues(const struct global *g, const struct dedup *d,
+                          const struct report *report);
+/* Returns the entry whose incident receives `report`, which has `key`. That is the linked entry
+ * (see dedup_link) if its incident continues and `key` has no open incident. */
+struct dedup *generation_key_for(struct global *g, struct str key, const struct report *report);
 
-/* Returns whether a mirror shows that the incident for `m` resolved after the alert was first seen.
- * This detects an outdated firing report from an edge that was restored from a backup. `m` does not
- * have to be in the member table. */
-bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a);
+/* Returns whether a mirror shows that the incident for `report` resolved after the alert was first
+ * seen. This detects an outdated firing report from an edge that was restored from a backup.
+ * `report` does not have to be in the report table. */
+bool incident_ended_since(const struct global *g, const struct report *report, struct arena *a);
 /* Returns whether another node saw this alert resolve while this node could not reach its site. */
-bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a);
+bool incident_resolved_elsewhere(const struct global *g, const struct report *report,
+                                 struct arena *a);
 
 /* The following functions take the mirror of an incident that this node does not have (M10). */
 

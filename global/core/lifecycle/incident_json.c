@@ -14,7 +14,7 @@
 #define SITES_PREFETCHED 16
 
 /* These tables list groups of fields that the row and the mirror share, in output order. */
-#define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)
+#define FIELD(name, report, ...) JSON_FIELD(struct incident, name, report, __VA_ARGS__)
 
 static const struct json_field identity_fields[] = {
     FIELD("dedup_key", dedup_key),

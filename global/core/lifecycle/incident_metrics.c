@@ -47,7 +47,7 @@ void incident_metrics(const struct global *g, struct metrics *m)
         {"tocsin_global_acks_in_transit_total", t->counts.acks_in_transit,
          "Total number of acknowledgements that were saved but not confirmed by the paging node in "
          "time (HTTP 202)."},
-        {"tocsin_global_members_forgotten_total", t->counts.members_forgotten,
+        {"tocsin_global_members_forgotten_total", t->counts.reports_forgotten,
          "Total number of resolved alerts that were evicted early because the alert table was "
          "nearly full."},
         {"tocsin_global_terminal_total", steps->terminal,

@@ -49,7 +49,7 @@
 /* ---- sending ---- */
 
 /* Returns the sites that receive the incident's mirror. This uses every site that has ever had a
- * member, because resolved members may already have been evicted. */
+ * report, because resolved reports may already have been evicted. */
 static size_t mirror_sites(const struct global *g, const struct incident *i, struct arena *a,
                            struct site ***ret)
 {
@@ -103,8 +103,8 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     /* An edge that has received the mirror once must also learn that the incident is resolved. */
     bool to_all = i->system != NULL || (sent != NULL && sent->all_sites) ||
                   unreachable_needs_relay(g, i) || resolve_needs_relay(g, i);
-    const struct member *any =
-        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
+    const struct report *any =
+        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->reports) : TAILQ_FIRST(&i->holding);
     bool fits = false;
 
     i->mirrored_ack_timeout_ms = phase_policy(g, i, i->at.phase)->ack_timeout_ms;
@@ -371,10 +371,10 @@ static int64_t last_activity_wall_ms(const struct incident *remote)
 
 static bool fires_since(const struct incident *i, int64_t wall_ms)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->holds_open && m->s.first_seen_wall_ms <= wall_ms)
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->holds_open && report->s.first_seen_wall_ms <= wall_ms)
             return true;
     }
     return false;
@@ -478,7 +478,7 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
             merge(g, i, remote, out);
             unrelayed_apply_cleared(g, i, o, out);
             if (remote->resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
-                members_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
+                reports_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
                                     out);
             if (i->forced && last != NULL && last != i && last->generation <= i->generation + 1) {
                 /* M1: the other node has seen a forced firing outlast a gap. */

@@ -24,14 +24,14 @@
 static const char *invariant_violated_by(const struct incident *i)
 {
     REQUIRE(i->team != NULL);
-    REQUIRE(TAILQ_EMPTY(&i->members) == (i->members_n == 0));
+    REQUIRE(TAILQ_EMPTY(&i->reports) == (i->reports_n == 0));
     REQUIRE(TAILQ_EMPTY(&i->holding) == (i->firing_sites.n == 0));
-    REQUIRE(i->firing_sites.n <= i->members_n);
-    REQUIRE(IMPLIES(i->system != NULL, i->members_n == 0));
+    REQUIRE(i->firing_sites.n <= i->reports_n);
+    REQUIRE(IMPLIES(i->system != NULL, i->reports_n == 0));
     REQUIRE(IMPLIES(i->forced, i->resolved));
 
     REQUIRE(i->acks.n <= INCIDENT_ACKS_MAX);
-    REQUIRE(i->new_alerts.n <= i->members_n);
+    REQUIRE(i->new_alerts.n <= i->reports_n);
 
     REQUIRE(i->at.step >= -1);
     REQUIRE(i->step_pages.n <= INCIDENT_STEP_PAGES_MAX);

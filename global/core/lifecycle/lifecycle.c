@@ -111,24 +111,24 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
     return i;
 }
 
-/* Reopens the incident for `m`, which is NULL for an alarm. incident_review_gaps records the gap
- * once the alert has joined, unless the episodes cannot show that it has ended the firings. */
-static void fire_again(struct global *g, struct incident *i, const struct member *m,
+/* Reopens the incident for `report`, which is NULL for an alarm. incident_review_gaps records the
+ * gap once the alert has joined, unless the episodes cannot show that it has ended the firings. */
+static void fire_again(struct global *g, struct incident *i, const struct report *report,
                        struct out *out)
 {
-    int64_t gap_ms = generation_gap_ms(g, i, m);
-    bool notified =
-        sent_pages_show_resolved(&i->paged) && (m == NULL || !incident_has_paged_or_acked(i, m));
+    int64_t gap_ms = generation_gap_ms(g, i, report);
+    bool notified = sent_pages_show_resolved(&i->paged) &&
+                    (report == NULL || !incident_has_paged_or_acked(i, report));
     /* Only this node's part of the incident was resolved. */
     bool continues = unrelayed_firing_peer(g, i).n > 0 && !notified;
-    const struct incident_gap gap = {.ended_by = m,
-                                     .to_mono_ms = m != NULL ? m->firing.episode.from_mono_ms
-                                                             : node_now(g).mono_ms};
+    const struct incident_gap gap = {
+        .ended_by = report,
+        .to_mono_ms = report != NULL ? report->firing.episode.from_mono_ms : node_now(g).mono_ms};
 
-    if (notified || m == NULL)
+    if (notified || report == NULL)
         ends_record(g, i, &gap, notified || gap_ends_firings(g, i, gap_ms));
-    continues |= !notified && m != NULL && m->firing.previous.to_mono_ms == gap.to_mono_ms &&
-                 m->s.gap_in_doubt;
+    continues |= !notified && report != NULL &&
+                 report->firing.previous.to_mono_ms == gap.to_mono_ms && report->s.gap_in_doubt;
     /* M9: suppressed alerts do not make the incident flap. */
     continues |= suppressed_were_alone(i);
     if (notified || continues)
@@ -138,25 +138,25 @@ static void fire_again(struct global *g, struct incident *i, const struct member
     lifecycle_reopen(g, i, out);
 }
 
-/* Returns the next generation for `m`, which may be NULL. */
+/* Returns the next generation for `report`, which may be NULL. */
 static struct incident *begin_generation(struct global *g, struct dedup *d,
-                                         const struct subject *subject, const struct member *m,
+                                         const struct subject *subject, const struct report *report,
                                          struct out *out)
 {
     struct incident *i = next_incident(g, d, subject, out);
 
-    if (m != NULL)
-        gaps_begin(i, m);
+    if (report != NULL)
+        gaps_begin(i, report);
     /* Another node may already have paged for this generation or accepted an ack for it. */
     if (d->mirror_generation >= i->generation)
         incident_merge_mirrors(g, i, out);
     return i;
 }
 
-/* Returns the incident that a firing member with this key joins. That is the open incident, a
+/* Returns the incident that a firing report with this key joins. That is the open incident, a
  * recently resolved one that reopens, or a new one. */
 static struct incident *incident_for(struct global *g, struct dedup *d,
-                                     const struct subject *subject, const struct member *m,
+                                     const struct subject *subject, const struct report *report,
                                      struct out *out)
 {
     struct incident *i = d->last;
@@ -165,18 +165,19 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
         return i;
     /* Do not reopen if another node has a later generation open, because all nodes must use the
      * same incident. */
-    if (i != NULL && !i->forced && generation_gap_ms(g, i, m) < node_config(g)->reopen_window_ms &&
+    if (i != NULL && !i->forced &&
+        generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
         if (i->rule_name[0] == '\0') { /* The incident was recovered, and mirrors name no rule. */
             free(i->rule_name);
             i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
             lifecycle_bind(g, i);
         }
-        if (m == NULL || !suppressed_stays_aside(g, i, m))
-            fire_again(g, i, m, out);
+        if (report == NULL || !suppressed_stays_aside(g, i, report))
+            fire_again(g, i, report, out);
         return i;
     }
-    return begin_generation(g, d, subject, m, out);
+    return begin_generation(g, d, subject, report, out);
 }
 
 void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
@@ -192,39 +193,40 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
     pages_drop_waiting(g, i, "resolved", out);
 }
 
-/* ---- members ---- */
+/* ---- reports ---- */
 
-void lifecycle_link_member(struct incident *i, struct member *m)
+void lifecycle_link_report(struct incident *i, struct report *report)
 {
-    assert(m->incident == NULL);
-    m->incident = i;
-    m->incident_id = i->id;
-    TAILQ_INSERT_TAIL(&i->members, m, incident_link);
-    i->members_n++;
-    m->was_audible = m->holds_open && !member_suppressed(m);
-    firing_index_set(i, m, m->holds_open);
+    assert(report->incident == NULL);
+    report->incident = i;
+    report->incident_id = i->id;
+    TAILQ_INSERT_TAIL(&i->reports, report, incident_link);
+    i->reports_n++;
+    report->was_audible = report->holds_open && !report_suppressed(report);
+    firing_index_set(i, report, report->holds_open);
 }
 
-void incident_remove_member(struct member *m)
+void incident_remove_report(struct report *report)
 {
-    struct incident *i = m->incident;
+    struct incident *i = report->incident;
 
-    ack_coverage_leave(m);
-    firing_index_set(i, m, false);
-    TAILQ_REMOVE(&i->members, m, incident_link);
-    i->members_n--;
-    m->incident = NULL;
-    m->carried_over = false;
+    ack_coverage_leave(report);
+    firing_index_set(i, report, false);
+    TAILQ_REMOVE(&i->reports, report, incident_link);
+    i->reports_n--;
+    report->incident = NULL;
+    report->carried_over = false;
 }
 
-/* Updates the ack coverage for `m` in an incident that has an ack. This can change the incident's
- * state, because an uncovered alert may resolve or fire again after it has been paged. */
-static void review_coverage(struct global *g, struct member *m, struct out *out)
+/* Updates the ack coverage for `report` in an incident that has an ack. This can change the
+ * incident's state, because an uncovered alert may resolve or fire again after it has been paged.
+ */
+static void review_coverage(struct global *g, struct report *report, struct out *out)
 {
-    struct incident *i = m->incident;
+    struct incident *i = report->incident;
     bool was_acked = incident_acked(i);
 
-    ack_coverage_update_member(g, i, m);
+    ack_coverage_update_report(g, i, report);
     if (was_acked != incident_acked(i) && !i->resolved) {
         incident_log(i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);
@@ -243,59 +245,61 @@ void incident_affect_site(struct global *g, struct incident *i, struct str site,
     }
 }
 
-/* Adds `m` to the incident, and updates the title, the ack coverage and the affected sites. `m`
- * must not be in an incident. */
-static void add_member(struct global *g, struct incident *i, struct member *m, struct out *out)
+/* Adds `report` to the incident, and updates the title, the ack coverage and the affected sites.
+ * `report` must not be in an incident. */
+static void add_report(struct global *g, struct incident *i, struct report *report, struct out *out)
 {
-    struct str title = title_with(str_from(i->title), m, out_arena(out));
+    struct str title = title_with(str_from(i->title), report, out_arena(out));
 
     if (!str_eq_c(title, i->title)) {
         free(i->title);
         i->title = xstrndup(title.p, title.n);
     }
-    m->joined.epoch = m->s.epoch;
-    m->joined.episode = m->s.episode;
-    m->gaps = i->ends.gaps;
+    report->joined.epoch = report->s.epoch;
+    report->joined.episode = report->s.episode;
+    report->gaps = i->ends.gaps;
     /* The previous episode belongs to an earlier incident, unless this one was already paging. */
-    if (i->at.step < 0 || m->firing.episode.from_mono_ms - m->firing.previous.to_mono_ms >=
-                              node_config(g)->reopen_window_ms)
-        m->firing.previous.from_mono_ms = m->firing.previous.to_mono_ms = LONG_AGO_MS;
-    lifecycle_link_member(i, m);
+    if (i->at.step < 0 ||
+        report->firing.episode.from_mono_ms - report->firing.previous.to_mono_ms >=
+            node_config(g)->reopen_window_ms)
+        report->firing.previous.from_mono_ms = report->firing.previous.to_mono_ms = LONG_AGO_MS;
+    lifecycle_link_report(i, report);
     /* Which silences apply depends on the holder of the incident. */
-    (void)global_silences_apply(g, m);
-    m->was_audible = m->holds_open && !member_suppressed(m);
-    if (m->holds_open)
-        standing_begin(g, m);
-    urgency_add_alert(g, i, m);
+    (void)global_silences_apply(g, report);
+    report->was_audible = report->holds_open && !report_suppressed(report);
+    if (report->holds_open)
+        standing_begin(g, report);
+    urgency_add_alert(g, i, report);
     if (incident_has_ack(i))
-        review_coverage(g, m, out);
-    incident_affect_site(g, i, member_site(m), out);
+        review_coverage(g, report, out);
+    incident_affect_site(g, i, report_site(report), out);
 }
 
-void lifecycle_add_resolved(struct global *g, struct incident *i, struct member *m, struct out *out)
+void lifecycle_add_resolved(struct global *g, struct incident *i, struct report *report,
+                            struct out *out)
 {
-    if (m->incident == i)
+    if (report->incident == i)
         return;
-    if (m->incident != NULL)
-        incident_remove_member(m);
-    add_member(g, i, m, out);
-    gaps_note_member(g, i, m);
-    member_put(g, m, out);
+    if (report->incident != NULL)
+        incident_remove_report(report);
+    add_report(g, i, report, out);
+    gaps_note_report(g, i, report);
+    report_put(g, report, out);
 }
 
-/* Moves the members that hold `old` open to its successor `i`. */
-static void move_firing_members(struct global *g, struct incident *i, struct incident *old,
+/* Moves the reports that hold `old` open to its successor `i`. */
+static void move_firing_reports(struct global *g, struct incident *i, struct incident *old,
                                 struct out *out)
 {
-    struct member *m, *next;
+    struct report *report, *next;
 
-    TAILQ_FOREACH_SAFE (m, &old->members, incident_link, next) {
-        if (!m->holds_open)
+    TAILQ_FOREACH_SAFE (report, &old->reports, incident_link, next) {
+        if (!report->holds_open)
             continue;
-        incident_remove_member(m);
-        add_member(g, i, m, out);
-        m->carried_over = member_resolved_elsewhere(m) != NULL;
-        member_put(g, m, out);
+        incident_remove_report(report);
+        add_report(g, i, report, out);
+        report->carried_over = report_resolved_elsewhere(report) != NULL;
+        report_put(g, report, out);
     }
 }
 
@@ -327,26 +331,27 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
     old->resolved_mono_ms = gap->to_mono_ms - gap->longest_ms;
     i = begin_generation(g, dedup_get(g, subject.key), &subject, NULL, out);
     gaps_close(i, gap->to_mono_ms);
-    move_firing_members(g, i, old, out);
+    move_firing_reports(g, i, old, out);
     incident_changed(g, i);
 }
 
 /* A node without paging duty may have received only part of a backlog, but a resolved notification
  * confirms the gap. */
-static bool may_record_gap(const struct global *g, const struct incident *i, const struct member *m)
+static bool may_record_gap(const struct global *g, const struct incident *i,
+                           const struct report *report)
 {
     VEC_EACH (&i->paged, struct sent_page *, p) {
         if ((*p)->last_sent == NOTICE_RESOLVED && (*p)->reopened_n < (*p)->page_count)
             return true;
     }
-    return node_config(g)->nodes_n <= 1 || m->stream->site->duty || ends_include(i, m) ||
+    return node_config(g)->nodes_n <= 1 || report->stream->site->duty || ends_include(i, report) ||
            pager_role(g, i) == PAGER_SELF;
 }
 
 static void judge_gap(struct global *g, struct incident *i, const struct incident_gap *gap,
                       struct out *out)
 {
-    const struct member *m = gap->ended_by;
+    const struct report *report = gap->ended_by;
     bool is_long = gap->longest_ms >= node_config(g)->reopen_window_ms && !gap->is_partial;
 
     /* M3: a gap in doubt does not count. Neither does a gap of this node's sites alone. */
@@ -354,18 +359,18 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
         gaps_close(i, gap->to_mono_ms);
     } else if (is_long) {
         gaps_close(i, gap->to_mono_ms);
-        if (!incident_has_paged_or_acked(i, m) && !ends_include(i, m))
+        if (!incident_has_paged_or_acked(i, report) && !ends_include(i, report))
             replace_with_next_generation(g, i, gap, out);
-    } else if (may_record_gap(g, i, m)) {
+    } else if (may_record_gap(g, i, report)) {
         gaps_close(i, gap->to_mono_ms);
-        if (!ends_include(i, m))
+        if (!ends_include(i, report))
             ends_record(g, i, gap, !gap->is_partial && gap_ends_firings(g, i, gap->longest_ms));
         if (i->reopened_mono_ms < gap->to_mono_ms)
             i->reopened_mono_ms = node_now(g).mono_ms;
     } else {
         i->activity.has_unrecorded_end = !gap->is_partial &&
                                          gap_ends_firings(g, i, gap->longest_ms) &&
-                                         !incident_has_paged_or_acked(i, m);
+                                         !incident_has_paged_or_acked(i, report);
     }
 }
 
@@ -385,49 +390,50 @@ void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
         ack_coverage_review(g, i);
 }
 
-/* Returns whether a forced resolve has covered the member's last firing. A firing that had ended
+/* Returns whether a forced resolve has covered the report's last firing. A firing that had ended
  * with an earlier resolved notification is not covered (M3). */
-static bool was_forced(const struct global *g, const struct member *m)
+static bool was_forced(const struct global *g, const struct report *report)
 {
-    const struct incident *i = m->incident;
+    const struct incident *i = report->incident;
 
-    return i != NULL && i->forced && m->gaps >= i->ends.notified &&
-           member_is_in_set(g, m, &(struct firing_set){.rows = i->notified_known});
+    return i != NULL && i->forced && report->gaps >= i->ends.notified &&
+           report_is_in_set(g, report, &(struct firing_set){.rows = i->notified_known});
 }
 
 /* M1: a forced resolve lasts as long as the firing, except for a sender that posts once. */
-static bool continues_forced_firing(const struct global *g, const struct member *m)
+static bool continues_forced_firing(const struct global *g, const struct report *report)
 {
-    struct incident *i = m->incident;
+    struct incident *i = report->incident;
     struct incident_gap gap;
 
-    if (!was_forced(g, m) || member_is_from_sender(m) ||
-        episode_id_cmp(m->firing.first, m->firing.last) == 0)
+    if (!was_forced(g, report) || report_is_from_sender(report) ||
+        episode_id_cmp(report->firing.first, report->firing.last) == 0)
         return false;
-    if (member_is_bystander(m)) /* M9: the gaps of the other alerts do not concern it. */
-        return !gap_ends_firings(g, i,
-                                 m->firing.episode.from_mono_ms - m->firing.previous.to_mono_ms);
-    gaps_note_member(g, i, m);
+    if (report_is_bystander(report)) /* M9: the gaps of the other alerts do not concern it. */
+        return !gap_ends_firings(
+            g, i, report->firing.episode.from_mono_ms - report->firing.previous.to_mono_ms);
+    gaps_note_report(g, i, report);
     gap = gaps_find(g, i);
     return gap.longest_ms == 0 ||
-           !gap_ends_firings(g, i, member_gap_ms(m, m->previous_ends_wall_ms, gap.longest_ms)) ||
+           !gap_ends_firings(
+               g, i, report_gap_ms(report, report->previous_ends_wall_ms, gap.longest_ms)) ||
            incident_doubt_until_mono(g, i) > gap.to_mono_ms;
 }
 
 /* Returns the incident that was resolved by force if its alert has returned at another edge. */
-static struct incident *forced_at_peer(const struct global *g, const struct member *m)
+static struct incident *forced_at_peer(const struct global *g, const struct report *report)
 {
-    int64_t began_ms = m->firing.episode.from_mono_ms;
+    int64_t began_ms = report->firing.episode.from_mono_ms;
 
-    if (member_is_from_sender(m))
+    if (report_is_from_sender(report))
         return NULL;
-    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         struct incident *i = p->incident;
         int64_t gap_ms =
-            member_gap_ms(m, p->s.ends_wall_ms, began_ms - p->firing.episode.to_mono_ms);
+            report_gap_ms(report, p->s.ends_wall_ms, began_ms - p->firing.episode.to_mono_ms);
 
-        if (was_forced(g, p) && !p->s.firing && member_continues_peer(g, m, p) &&
-            (!gap_ends_firings(g, i, gap_ms) || member_doubt_until_mono(g, p) > began_ms))
+        if (was_forced(g, p) && !p->s.firing && report_continues_peer(g, report, p) &&
+            (!gap_ends_firings(g, i, gap_ms) || report_doubt_until_mono(g, p) > began_ms))
             return i;
     }
     return NULL;
@@ -436,115 +442,119 @@ static struct incident *forced_at_peer(const struct global *g, const struct memb
 /* Returns the incident in which a user has resolved this firing, as any edge reported it, or
  * NULL. */
 static struct incident *forced_original(const struct global *g, const struct dedup *d,
-                                        const struct member *m)
+                                        const struct report *report)
 {
     /* A sender may use the same start time again. */
-    bool is_first_report = m->incident == NULL ||
-                           (m->joined.episode != m->s.episode && m->previous_ends_wall_ms != 0 &&
-                            m->previous_ends_wall_ms < m->s.starts_wall_ms);
+    bool is_first_report =
+        report->incident == NULL ||
+        (report->joined.episode != report->s.episode && report->previous_ends_wall_ms != 0 &&
+         report->previous_ends_wall_ms < report->s.starts_wall_ms);
     uint64_t newest = d->generation > d->mirror_generation ? d->generation : d->mirror_generation;
     struct incident *previous = incident_before(g, d->key, newest);
-    struct incident *continued = continues_forced_firing(g, m) ? m->incident : forced_at_peer(g, m);
+    struct incident *continued =
+        continues_forced_firing(g, report) ? report->incident : forced_at_peer(g, report);
 
     if (continued != NULL) {
-        forced_alerts_add(continued, m);
-        if (!member_is_bystander(m))
-            gaps_close(continued, m->firing.episode.from_mono_ms);
+        forced_alerts_add(continued, report);
+        if (!report_is_bystander(report))
+            gaps_close(continued, report->firing.episode.from_mono_ms);
         return continued;
     }
-    if (forced_alerts_match_exactly(previous, m))
+    if (forced_alerts_match_exactly(previous, report))
         return previous;
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        if (same != m && is_first_report &&
-            (m->s.is_copy || stream_connected(same->stream) ||
-             stream_same_edge(same->stream, m->stream)) &&
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        if (same != report && is_first_report &&
+            (report->s.is_copy || stream_connected(same->stream) ||
+             stream_same_edge(same->stream, report->stream)) &&
             same->holds_open && same->incident != NULL && same->incident->forced &&
-            is_same_firing(same->s.starts_wall_ms, m->s.starts_wall_ms)) {
+            is_same_firing(same->s.starts_wall_ms, report->s.starts_wall_ms)) {
             /* M7: a peer may have received this report first, and opened an incident for it. */
-            forced_alerts_add(same->incident, m);
+            forced_alerts_add(same->incident, report);
             return same->incident;
         }
     }
     return NULL;
 }
 
-void lifecycle_join(struct global *g, struct member *m, struct out *out)
+void lifecycle_join(struct global *g, struct report *report, struct out *out)
 {
-    struct subject subject = subject_of(g, m, out_arena(out));
-    struct dedup *d = generation_key_for(g, subject.key, m);
-    struct incident *forced = forced_original(g, d, m), *last = forced != NULL ? forced : d->last,
-                    *old, *i;
+    struct subject subject = subject_of(g, report, out_arena(out));
+    struct dedup *d = generation_key_for(g, subject.key, report);
+    struct incident *forced = forced_original(g, d, report),
+                    *last = forced != NULL ? forced : d->last, *old, *i;
     bool over = last != NULL && last->resolved;
     bool stays_resolved = forced != NULL || (over && d->mirror_generation <= last->generation &&
-                                             forced_alerts_contain(last, m));
+                                             forced_alerts_contain(last, report));
 
-    i = stays_resolved ? last : incident_for(g, d, &subject, m, out);
+    i = stays_resolved ? last : incident_for(g, d, &subject, report, out);
     ANALYZER_ASSUME(i != NULL);
     i->owner.linked |= !str_eq_c(subject.key, i->dedup_key);
-    /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
-     * since the member joined, either under a reused generation number or without this alert. */
-    if (m->incident == i &&
-        (stays_resolved || !incident_has_site(i, member_site(m)) || m->carried_over))
-        incident_remove_member(m);
-    old = m->incident;
+    /* Remove and re-add the report if it stays resolved by force, or if the incident has restarted
+     * since the report joined, either under a reused generation number or without this alert. */
+    if (report->incident == i &&
+        (stays_resolved || !incident_has_site(i, report_site(report)) || report->carried_over))
+        incident_remove_report(report);
+    old = report->incident;
     /* M1: a firing does not outlast its incident. */
     if (old != NULL && old != i && old->resolved && !stays_resolved)
-        episodes_begin_firing(m);
+        episodes_begin_firing(report);
     if (old != i) {
         if (old != NULL) {
-            incident_remove_member(m);
+            incident_remove_report(report);
             incident_changed(g, old);
             incident_resolve_if_idle(g, old, "all alerts moved to another incident", out);
         }
-        add_member(g, i, m, out);
+        add_report(g, i, report, out);
     }
-    episodes_follow_end(g, m, i->ends.notified);
+    episodes_follow_end(g, report, i->ends.notified);
     if (over && i == last)
-        suppressed_note_return(g, m);
+        suppressed_note_return(g, report);
     if (!incident_has_ack(i))
-        m->joined = (struct episode_id){m->s.epoch, m->s.episode};
+        report->joined = (struct episode_id){report->s.epoch, report->s.episode};
     incident_alerts_changed(g, i);
 }
 
-struct incident *incident_for_resolved_member(struct global *g, struct member *m, struct out *out)
+struct incident *incident_for_resolved_report(struct global *g, struct report *report,
+                                              struct out *out)
 {
-    struct subject subject = subject_of(g, m, out_arena(out));
-    struct dedup *d = generation_key_for(g, subject.key, m);
+    struct subject subject = subject_of(g, report, out_arena(out));
+    struct dedup *d = generation_key_for(g, subject.key, report);
     struct incident *i = d->last;
 
-    if (i == NULL || (i->resolved && m->s.first_seen_wall_ms >
+    if (i == NULL || (i->resolved && report->s.first_seen_wall_ms >
                                          i->resolved_wall_ms + node_config(g)->reopen_window_ms)) {
         i = next_incident(g, d, &subject, out);
-        i->opened_wall_ms = clamp_i64(m->s.first_seen_wall_ms, 0, node_now(g).wall_ms);
+        i->opened_wall_ms = clamp_i64(report->s.first_seen_wall_ms, 0, node_now(g).wall_ms);
     }
-    lifecycle_add_resolved(g, i, m, out);
+    lifecycle_add_resolved(g, i, report, out);
     incident_changed(g, i);
     incident_resolve_if_idle(g, i, "the alerts resolved before the site reconnected", out);
     return i;
 }
 
-static bool may_end_doubt(const struct member *m)
+static bool may_end_doubt(const struct report *report)
 {
-    if (m->s.firing || member_is_bystander(m))
+    if (report->s.firing || report_is_bystander(report))
         return false;
-    return m->incident->activity.has_doubts && m->incident->resolved && !m->incident->forced;
+    return report->incident->activity.has_doubts && report->incident->resolved &&
+           !report->incident->forced;
 }
 
-/* Checks, after a member has changed, whether the incident is now resolved. */
-static void review_end(struct global *g, struct member *m, enum member_change change,
+/* Checks, after a report has changed, whether the incident is now resolved. */
+static void review_end(struct global *g, struct report *report, enum report_change change,
                        struct out *out)
 {
-    gaps_note_member(g, m->incident, m);
-    if (!m->holds_open)
-        m->gaps = m->incident->ends.gaps;
+    gaps_note_report(g, report->incident, report);
+    if (!report->holds_open)
+        report->gaps = report->incident->ends.gaps;
     /* The last replica has resolved the alert, so the resolve counts from now. */
-    if (change == MEMBER_REFRESHED && may_end_doubt(m))
-        m->incident->resolved_mono_ms =
-            max_i64(m->incident->resolved_mono_ms, m->firing.episode.to_mono_ms);
-    if (change == MEMBER_RESOLVED)
-        forced_alerts_remove_resolved(m->incident, m);
-    incident_resolve_if_idle(g, m->incident,
-                             change == MEMBER_RELEASED
+    if (change == REPORT_REFRESHED && may_end_doubt(report))
+        report->incident->resolved_mono_ms =
+            max_i64(report->incident->resolved_mono_ms, report->firing.episode.to_mono_ms);
+    if (change == REPORT_RESOLVED)
+        forced_alerts_remove_resolved(report->incident, report);
+    incident_resolve_if_idle(g, report->incident,
+                             change == REPORT_RELEASED
                                  ? "no reachable edge reports the alerts as firing"
                                  : "all alerts are resolved",
                              out);
@@ -552,132 +562,135 @@ static void review_end(struct global *g, struct member *m, enum member_change ch
 
 /* Handles a firing that began and ended during an outage, so that its edge reports only the end. It
  * pages no one, but it is part of the incident that other nodes have seen. */
-static void note_missed_firing(struct global *g, struct member *m, struct out *out)
+static void note_missed_firing(struct global *g, struct report *report, struct out *out)
 {
-    struct dedup *d = generation_key_for(g, incident_key_of(g, m, out_arena(out)), m);
+    struct dedup *d = generation_key_for(g, incident_key_of(g, report, out_arena(out)), report);
     struct incident *i = d->last;
-    int64_t pause_ms = i != NULL ? m->firing.episode.from_mono_ms - incident_idle_since_mono(i) : 0;
+    int64_t pause_ms =
+        i != NULL ? report->firing.episode.from_mono_ms - incident_idle_since_mono(i) : 0;
 
-    d->missed_fp = m->fp;
+    d->missed_fp = report->fp;
     recovery_schedule_missed(g, d);
     if (i == NULL || !i->resolved || i->forced || i->ended_site == NULL ||
-        d->mirror_generation > i->generation || !str_eq_c(m->s.reason, "explicit") ||
-        m->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
+        d->mirror_generation > i->generation || !str_eq_c(report->s.reason, "explicit") ||
+        report->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
         return;
-    if (pause_ms > 0 && !m->s.gap_in_doubt && !incident_has_paged_or_acked(i, m) &&
-        may_record_gap(g, i, m))
-        ends_record(
-            g, i,
-            &(struct incident_gap){.ended_by = m, .to_mono_ms = m->firing.episode.from_mono_ms},
-            gap_ends_firings(g, i, pause_ms));
-    gaps_add_episode(i, m->firing.episode);
-    if (ends_include(i, m))
-        gaps_close(i, m->firing.episode.to_mono_ms);
-    i->ended_wall_ms = m->s.ends_wall_ms;
-    i->resolved_mono_ms = max_i64(i->resolved_mono_ms, m->firing.episode.to_mono_ms);
+    if (pause_ms > 0 && !report->s.gap_in_doubt && !incident_has_paged_or_acked(i, report) &&
+        may_record_gap(g, i, report))
+        ends_record(g, i,
+                    &(struct incident_gap){.ended_by = report,
+                                           .to_mono_ms = report->firing.episode.from_mono_ms},
+                    gap_ends_firings(g, i, pause_ms));
+    gaps_add_episode(i, report->firing.episode);
+    if (ends_include(i, report))
+        gaps_close(i, report->firing.episode.to_mono_ms);
+    i->ended_wall_ms = report->s.ends_wall_ms;
+    i->resolved_mono_ms = max_i64(i->resolved_mono_ms, report->firing.episode.to_mono_ms);
     if (d->mirror_open)
-        lifecycle_add_resolved(g, i, m, out);
+        lifecycle_add_resolved(g, i, report, out);
     incident_changed(g, i);
 }
 
-void incident_on_past_episode(struct global *g, struct member *m, const struct member_state *row,
-                              struct out *out UNUSED)
+void incident_on_past_episode(struct global *g, struct report *report,
+                              const struct report_state *row, struct out *out UNUSED)
 {
-    struct time_span episode = episode_of_row(g, m, row);
+    struct time_span episode = episode_of_row(g, report, row);
 
-    if (m->incident == NULL || m->incident->resolved || !m->firing.overtook_resolve)
+    if (report->incident == NULL || report->incident->resolved || !report->firing.overtook_resolve)
         return;
-    if (member_is_bystander(m))
+    if (report_is_bystander(report))
         return;
     if (row->gap_in_doubt)
         episode.from_mono_ms -= row->gap_ms;
-    gaps_add_episode(m->incident, episode);
-    incident_alerts_changed(g, m->incident);
+    gaps_add_episode(report->incident, episode);
+    incident_alerts_changed(g, report->incident);
 }
 
 /* M5: a resolve in doubt counts once the doubt or the firing ends. An alert that returns under a
  * suppression keeps the time of its resolve, and so does one that a person has resolved. */
-static void note_stop(const struct global *g, struct member *m)
+static void note_stop(const struct global *g, struct report *report)
 {
     int64_t now_ms = node_now(g).mono_ms;
 
-    if (m->incident != NULL && m->incident->forced && m->was_audible)
-        m->stopped_mono_ms = m->incident->resolved_mono_ms;
-    else if (m->holds_open ? !member_suppressed(m) : m->was_audible || m->stopped_mono_ms > now_ms)
-        m->stopped_mono_ms = m->holds_open ? 0 : max_i64(now_ms, member_doubt_until_mono(g, m));
-    for (struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
+    if (report->incident != NULL && report->incident->forced && report->was_audible)
+        report->stopped_mono_ms = report->incident->resolved_mono_ms;
+    else if (report->holds_open ? !report_suppressed(report)
+                                : report->was_audible || report->stopped_mono_ms > now_ms)
+        report->stopped_mono_ms =
+            report->holds_open ? 0 : max_i64(now_ms, report_doubt_until_mono(g, report));
+    for (struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (p->stopped_mono_ms > now_ms)
-            p->stopped_mono_ms = max_i64(now_ms, member_doubt_until_mono(g, p));
+            p->stopped_mono_ms = max_i64(now_ms, report_doubt_until_mono(g, p));
     }
 }
 
-static bool needs_incident(const struct member *m)
+static bool needs_incident(const struct report *report)
 {
-    if (!m->holds_open)
+    if (!report->holds_open)
         return false;
-    return m->incident == NULL ||
-           (incident_holds_bystanders(m->incident) && !member_is_left_out(m));
+    return report->incident == NULL ||
+           (incident_holds_bystanders(report->incident) && !report_is_left_out(report));
 }
 
-void incident_on_member(struct global *g, struct member *m, enum member_change change,
+void incident_on_report(struct global *g, struct report *report, enum report_change change,
                         struct out *out)
 {
-    bool has_stopped = m->held && !m->holds_open, has_new_standing;
+    bool has_stopped = report->held && !report->holds_open, has_new_standing;
 
-    (void)global_silences_apply(g, m);
-    if (change == MEMBER_OPENED)
-        m->suppression.spans_gap = false;
-    has_new_standing = m->holds_open && standing_update(g, m);
-    if (m->incident != NULL && m->holds_open)
-        urgency_add_alert(g, m->incident, m);
-    note_stop(g, m);
-    m->was_audible = m->holds_open && !member_suppressed(m);
-    if (m->incident != NULL)
-        firing_index_set(m->incident, m, m->holds_open);
+    (void)global_silences_apply(g, report);
+    if (change == REPORT_OPENED)
+        report->suppression.spans_gap = false;
+    has_new_standing = report->holds_open && standing_update(g, report);
+    if (report->incident != NULL && report->holds_open)
+        urgency_add_alert(g, report->incident, report);
+    note_stop(g, report);
+    report->was_audible = report->holds_open && !report_suppressed(report);
+    if (report->incident != NULL)
+        firing_index_set(report->incident, report, report->holds_open);
     switch (change) {
-    case MEMBER_OPENED:
-        lifecycle_join(g, m, out);
+    case REPORT_OPENED:
+        lifecycle_join(g, report, out);
         break;
-    case MEMBER_HELD:
-        if (m->incident == NULL || (m->incident->resolved && !m->incident->forced))
-            lifecycle_join(g, m, out);
+    case REPORT_HELD:
+        if (report->incident == NULL || (report->incident->resolved && !report->incident->forced))
+            lifecycle_join(g, report, out);
         break;
-    case MEMBER_UNSUPPRESSED:
-    case MEMBER_REFRESHED:
-    case MEMBER_SUPPRESSED:
-        if (needs_incident(m))
-            lifecycle_join(g, m, out);
+    case REPORT_UNSUPPRESSED:
+    case REPORT_REFRESHED:
+    case REPORT_SUPPRESSED:
+        if (needs_incident(report))
+            lifecycle_join(g, report, out);
         break;
-    case MEMBER_RESOLVED:
-        if (has_stopped && member_is_bystander(m))
+    case REPORT_RESOLVED:
+        if (has_stopped && report_is_bystander(report))
             break;
-        if (m->incident == NULL || (m->incident->resolved && !was_forced(g, m)))
-            note_missed_firing(g, m, out);
+        if (report->incident == NULL || (report->incident->resolved && !was_forced(g, report)))
+            note_missed_firing(g, report, out);
         break;
-    case MEMBER_RELEASED:
+    case REPORT_RELEASED:
         break;
     }
-    if (m->incident == NULL)
+    if (report->incident == NULL)
         return;
-    if (incident_has_ack(m->incident))
-        review_coverage(g, m, out);
-    if (m->holds_open)
-        named_note_member(g, m->incident, m);
-    incident_alerts_changed(g, m->incident);
-    review_end(g, m, change, out);
+    if (incident_has_ack(report->incident))
+        review_coverage(g, report, out);
+    if (report->holds_open)
+        named_note_report(g, report->incident, report);
+    incident_alerts_changed(g, report->incident);
+    review_end(g, report, change, out);
     if (has_stopped)
-        suppressed_resolve_after(g, m, out);
-    gaps_note_standings(g, m->incident);
+        suppressed_resolve_after(g, report, out);
+    gaps_note_standings(g, report->incident);
     if (has_new_standing) /* A global silence changes it without a row from the edge. */
-        member_put(g, m, out);
+        report_put(g, report, out);
     /* A restart would lose a gap that waits for a throttled review. */
-    if (throttle_applies(m->incident) && m->incident->firing_sites.n == 1 &&
-        incident_has_ack(m->incident))
-        incident_review_gaps(g, m->incident, out);
-    /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
+    if (throttle_applies(report->incident) && report->incident->firing_sites.n == 1 &&
+        incident_has_ack(report->incident))
+        incident_review_gaps(g, report->incident, out);
+    /* Remove a carried-over report once it resolves, so that a later firing counts as a new alert
      * that no existing ack covers. */
-    if (change == MEMBER_RESOLVED && m->carried_over)
-        incident_remove_member(m);
+    if (change == REPORT_RESOLVED && report->carried_over)
+        incident_remove_report(report);
 }
 
 void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
@@ -685,7 +698,7 @@ void incident_resolve_if_idle(struct global *g, struct incident *i, const char *
 {
     if (i->resolved || (i->system != NULL && !i->system->resolved))
         return;
-    /* This is always true for a system incident, which has no members. */
+    /* This is always true for a system incident, which has no reports. */
     if (TAILQ_EMPTY(&i->holding))
         lifecycle_resolve(g, i, "resolved", cause, STR_EMPTY, out);
 }
@@ -711,7 +724,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     for (size_t n = 0; n < old->sites.n; n++)
         (void)incident_add_site(i, str_from(old->sites.v[n]));
     gaps_close(i, node_now(g).mono_ms);
-    move_firing_members(g, i, old, out);
+    move_firing_reports(g, i, old, out);
     incident_merge_mirrors(g, i, out);
     incident_changed(g, i);
 }
@@ -719,7 +732,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
 void incident_follow_key(struct global *g, struct dedup *d, struct str current_key, struct out *out)
 {
     struct incident *own = dedup_get(g, current_key)->last;
-    struct member *m, *next;
+    struct report *report, *next;
 
     if (!dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}) ||
         !node_context(g)->started || own == NULL || own->resolved ||
@@ -729,9 +742,9 @@ void incident_follow_key(struct global *g, struct dedup *d, struct str current_k
     lifecycle_resolve(g, own, "superseded",
                       "the alerts are part of an incident from before a configuration change",
                       STR_EMPTY, out);
-    TAILQ_FOREACH_SAFE (m, &own->holding, holding_link, next) {
-        lifecycle_join(g, m, out);
-        member_put(g, m, out);
+    TAILQ_FOREACH_SAFE (report, &own->holding, holding_link, next) {
+        lifecycle_join(g, report, out);
+        report_put(g, report, out);
     }
 }
 

@@ -8,15 +8,16 @@ struct dedup;
 struct global;
 struct incident;
 struct lifecycle;
-struct member;
+struct report;
 struct out;
 struct system_alert;
 
 struct lifecycle *lifecycle_new(void);
 
-/* Adds a resolved member that has no incident to the incident that it would have belonged to, and
+/* Adds a resolved report that has no incident to the incident that it would have belonged to, and
  * returns that incident. If there is none, creates one that is already resolved. */
-struct incident *incident_for_resolved_member(struct global *g, struct member *m, struct out *out);
+struct incident *incident_for_resolved_report(struct global *g, struct report *report,
+                                              struct out *out);
 
 /* Updates the system incident identified by `key_text` to match `alert`, by opening it, changing
  * its severity or resolving it. Does nothing if the alert's state is unchanged, even if a user has
@@ -25,12 +26,12 @@ struct incident *incident_update_system(struct global *g, struct str key_text,
                                         const struct system_alert *alert, struct str rule,
                                         struct str title, const char *resolve_cause,
                                         struct out *out);
-/* Resolves the incident if no member or system alert holds it open. */
+/* Resolves the incident if no report or system alert holds it open. */
 void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
                               struct out *out);
 
 /* Switches to a later generation of the key if another node has one open. The open incident on this
- * node is superseded and its firing members move over, so that all nodes use the same incident
+ * node is superseded and its firing reports move over, so that all nodes use the same incident
  * again. */
 void incident_follow_generation(struct global *g, struct dedup *d, struct out *out);
 /* Sends the alerts that now have `current_key` to the incident that another node opened under `d`,
@@ -38,19 +39,19 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
 void incident_follow_key(struct global *g, struct dedup *d, struct str current_key,
                          struct out *out);
 
-void incident_remove_member(struct member *m); /* Removes the member from its incident. */
+void incident_remove_report(struct report *report); /* Removes the report from its incident. */
 /* Records that the site has an alert in the incident, as seen by this node or reported by
  * another. */
 void incident_affect_site(struct global *g, struct incident *i, struct str site, struct out *out);
 
-/* Handles a change to a member, whose fields and labels are already up to date. Adds the member to
- * an incident if necessary. The caller writes the member's row afterwards. */
-void incident_on_member(struct global *g, struct member *m, enum member_change change,
+/* Handles a change to a report, whose fields and labels are already up to date. Adds the report to
+ * an incident if necessary. The caller writes the report's row afterwards. */
+void incident_on_report(struct global *g, struct report *report, enum report_change change,
                         struct out *out);
 
-/* Handles the resolved row of an episode that a later episode of the member has overtaken. */
-void incident_on_past_episode(struct global *g, struct member *m, const struct member_state *row,
-                              struct out *out);
+/* Handles the resolved row of an episode that a later episode of the report has overtaken. */
+void incident_on_past_episode(struct global *g, struct report *report,
+                              const struct report_state *row, struct out *out);
 /* Records the gaps that an open incident turns out to have had, and applies them to its acks. */
 void incident_review_gaps(struct global *g, struct incident *i, struct out *out);
 /* Replaces the summary of an open system incident, so that later pages show the new text. */

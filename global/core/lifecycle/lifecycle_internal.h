@@ -5,7 +5,7 @@
 
 struct global;
 struct incident;
-struct member;
+struct report;
 struct out;
 struct subject;
 
@@ -15,7 +15,7 @@ struct lifecycle {
     struct {
         uint64_t opened, resolved, reopened, superseded;
         uint64_t acks, snoozes, acks_in_transit;
-        uint64_t mirrors_cut, members_forgotten, owners_changed, violations;
+        uint64_t mirrors_cut, reports_forgotten, owners_changed, violations;
     } counts;
     size_t lost_n; /* Number of incidents that recovery_step has to check. */
     int64_t lost_check_mono_ms;
@@ -32,10 +32,10 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
  * "superseded". */
 void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
                        struct str who, struct out *out);
-/* Adds a firing member to the incident that it belongs to, which is opened if necessary. */
-void lifecycle_join(struct global *g, struct member *m, struct out *out);
-/* Moves a member to `i` without reopening it. */
-void lifecycle_add_resolved(struct global *g, struct incident *i, struct member *m,
+/* Adds a firing report to the incident that it belongs to, which is opened if necessary. */
+void lifecycle_join(struct global *g, struct report *report, struct out *out);
+/* Moves a report to `i` without reopening it. */
+void lifecycle_add_resolved(struct global *g, struct incident *i, struct report *report,
                             struct out *out);
-/* Links a member that has no incident to `i`, without any further effect. */
-void lifecycle_link_member(struct incident *i, struct member *m);
+/* Links a report that has no incident to `i`, without any further effect. */
+void lifecycle_link_report(struct incident *i, struct report *report);

@@ -17,28 +17,28 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/reported_alerts.h"
 
-static void link_members(struct global *g)
+static void link_reports(struct global *g)
 {
-    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (m->restored_incident == NULL || m->incident != NULL)
+    for (struct report *report = report_first(g); report != NULL; report = report_next(report)) {
+        if (report->restored_incident == NULL || report->incident != NULL)
             continue;
-        struct incident *i = incident_get(g, str_from(m->restored_incident));
+        struct incident *i = incident_get(g, str_from(report->restored_incident));
 
         if (i != NULL)
-            lifecycle_link_member(i, m);
-        free(m->restored_incident);
-        m->restored_incident = NULL;
+            lifecycle_link_report(i, report);
+        free(report->restored_incident);
+        report->restored_incident = NULL;
     }
 }
 
 /* A suppression may have begun or ended while the node was down. */
 static void restore_standings(const struct global *g, struct incident *i, struct out *out)
 {
-    struct member *m;
+    struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (standing_update(g, m))
-            member_put(g, m, out);
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (standing_update(g, report))
+            report_put(g, report, out);
     }
 }
 
@@ -46,15 +46,15 @@ static void restore_standings(const struct global *g, struct incident *i, struct
 static void restore_activity(const struct global *g, struct incident *i)
 {
     int64_t began_ms = LONG_AGO_MS;
-    struct member *m;
+    struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
         /* A report that was released at an unknown time must not count as firing until now. */
-        if (!m->s.firing || m->holds_open || m->ended_elsewhere_wall_ms > 0)
-            gaps_note_member(g, i, m);
-        if (!member_is_bystander(m) && !m->suppression.spans_gap)
-            began_ms = max_i64(began_ms, m->firing.episode.from_mono_ms);
-        m->gaps = (unsigned)min_i64(m->gaps, i->ends.gaps);
+        if (!report->s.firing || report->holds_open || report->ended_elsewhere_wall_ms > 0)
+            gaps_note_report(g, i, report);
+        if (!report_is_bystander(report) && !report->suppression.spans_gap)
+            began_ms = max_i64(began_ms, report->firing.episode.from_mono_ms);
+        report->gaps = (unsigned)min_i64(report->gaps, i->ends.gaps);
     }
     gaps_close(i, began_ms);
     if (i->resolved && !i->forced && incident_idle_since_mono(i) < i->resolved_mono_ms &&
@@ -69,7 +69,7 @@ static void restore_activity(const struct global *g, struct incident *i)
 static void restore_uncovered_waits(const struct global *g, struct incident *i)
 {
     int64_t answered_ms = TIME_NEVER;
-    struct member *m;
+    struct report *report;
 
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked)
@@ -77,12 +77,12 @@ static void restore_uncovered_waits(const struct global *g, struct incident *i)
     }
     if (answered_ms == TIME_NEVER)
         return;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        struct member_firing *f = &m->firing;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        struct report_firing *f = &report->firing;
         int64_t since_ms = max_i64(answered_ms, f->began_mono_ms);
 
-        if (m->suppression.ended_wall_ms != 0)
-            since_ms = max_i64(since_ms, past_wall_to_mono(g, m->suppression.ended_wall_ms));
+        if (report->suppression.ended_wall_ms != 0)
+            since_ms = max_i64(since_ms, past_wall_to_mono(g, report->suppression.ended_wall_ms));
         f->uncovered_mono_ms = max_i64(f->uncovered_mono_ms, since_ms);
     }
 }
@@ -90,25 +90,26 @@ static void restore_uncovered_waits(const struct global *g, struct incident *i)
 /* The next review clears the time if every firing has been named. */
 static void restore_unnamed_wait(const struct global *g, struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->system != NULL || i->resolved)
         return;
     i->unnamed_since_mono_ms = node_now(g).mono_ms;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->firing.unnamed_mono_ms != 0 && named_awaits_page(g, i, m))
-            i->unnamed_since_mono_ms = min_i64(i->unnamed_since_mono_ms, m->firing.unnamed_mono_ms);
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->firing.unnamed_mono_ms != 0 && named_awaits_page(g, i, report))
+            i->unnamed_since_mono_ms =
+                min_i64(i->unnamed_since_mono_ms, report->firing.unnamed_mono_ms);
     }
 }
 
-/* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
+/* Opens incidents for firing reports whose incident was lost. This may page again, but a duplicate
  * page is better than a missed one. */
 static void reopen_lost_incidents(struct global *g, struct out *out)
 {
-    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (m->incident == NULL && m->holds_open) {
-            lifecycle_join(g, m, out);
-            member_put(g, m, out);
+    for (struct report *report = report_first(g); report != NULL; report = report_next(report)) {
+        if (report->incident == NULL && report->holds_open) {
+            lifecycle_join(g, report, out);
+            report_put(g, report, out);
         }
     }
 }
@@ -116,7 +117,7 @@ static void reopen_lost_incidents(struct global *g, struct out *out)
 void incident_start(struct global *g, struct out *out)
 {
     incidents_sort(g);
-    link_members(g);
+    link_reports(g);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->owner.run > 0)
             owner_apply_silences(g, i);

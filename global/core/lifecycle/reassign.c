@@ -46,16 +46,16 @@ static bool may_reopen(const struct global *g, const struct incident *i)
 void owner_link_keys(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
-    struct member *m;
+    struct report *report;
 
     if (i->system != NULL || (i->resolved && !may_reopen(g, i)))
         return;
     owner = incident_expected_owner(g, i);
     i->owner.linked = false;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (i->resolved || team_owner(node_config(g), m->s.labels) == owner)
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (i->resolved || team_owner(node_config(g), report->s.labels) == owner)
             i->owner.linked |=
-                dedup_link(g, incident_key_of(g, m, out_arena(out)), str_from(i->dedup_key));
+                dedup_link(g, incident_key_of(g, report, out_arena(out)), str_from(i->dedup_key));
     }
 }
 
@@ -63,12 +63,12 @@ void owner_link_keys(struct global *g, struct incident *i, struct out *out)
 
 void owner_apply_silences(const struct global *g, struct incident *i)
 {
-    struct member *m;
+    struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        (void)global_silences_apply(g, m);
-        (void)standing_update(g, m);
-        m->was_audible = !member_suppressed(m);
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        (void)global_silences_apply(g, report);
+        (void)standing_update(g, report);
+        report->was_audible = !report_suppressed(report);
     }
 }
 

@@ -59,11 +59,11 @@ static struct reload_scope scope_of_reload(const struct global_config *old,
 
 static bool is_in_scope(const struct reload_scope *s, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
         for (size_t n = 0; n < s->teams_n && !s->is_everything; n++) {
-            if (matchers_match(&s->teams[n]->owns, m->s.labels))
+            if (matchers_match(&s->teams[n]->owns, report->s.labels))
                 return true;
         }
     }
@@ -76,12 +76,12 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
 {
     uint64_t walk = ++node_modules(g)->lifecycle->walk;
     struct stream *s;
-    struct member *m;
+    struct report *report;
 
     node_status_changed(g);
     TAILQ_FOREACH (s, &site->streams, site_link) {
-        TAILQ_FOREACH (m, &s->members, stream_link) {
-            struct incident *i = m->incident;
+        TAILQ_FOREACH (report, &s->reports, stream_link) {
+            struct incident *i = report->incident;
 
             if (i == NULL || i->resolved || i->reviewed == walk)
                 continue;

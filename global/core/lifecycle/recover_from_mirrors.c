@@ -146,14 +146,16 @@ static void recover_missed(struct global *g, struct dedup *d, const struct incid
 
     VEC_EACH (&remote->sites, char *, site) {
         TAILQ_FOREACH (s, &site_find(g, str_from(*site))->streams, site_link) {
-            struct member *m = member_find(s, d->missed_fp);
+            struct report *report = report_find(s, d->missed_fp);
 
-            if (m == NULL || m->s.firing || m->s.ends_wall_ms < remote->opened_wall_ms ||
-                stream_cursors_has(&remote->notified_known, s->uuid, m->s.epoch, m->s.seq))
+            if (report == NULL || report->s.firing ||
+                report->s.ends_wall_ms < remote->opened_wall_ms ||
+                stream_cursors_has(&remote->notified_known, s->uuid, report->s.epoch,
+                                   report->s.seq))
                 continue;
             if (i == NULL)
                 i = recover(g, d, remote, node_now(g).wall_ms, out);
-            lifecycle_add_resolved(g, i, m, out);
+            lifecycle_add_resolved(g, i, report, out);
         }
     }
 }

@@ -34,13 +34,13 @@
 /* A dry run skips most scans of the dedup keys, because a day passes in a second. */
 #define DRY_RUN_PURGES_PER_SCAN 72
 #define PURGE_BATCH 100
-#define PURGE_MEMBERS_BATCH 1000
+#define PURGE_REPORTS_BATCH 1000
 
 struct retention {
     /* After an eviction that did not free enough room, the next attempt waits until there are more
      * incidents than this. Otherwise 0. */
     size_t retry_above_n;
-    /* The members_version at the last search that found no member to evict, or 0. */
+    /* The reports_version at the last search that found no report to evict, or 0. */
     uint64_t searched_version;
     int64_t purge_mono_ms;
     uint64_t purges;         /* Counted only in a dry run. */
@@ -77,12 +77,12 @@ void incident_free(struct incident *i)
     free(i);
 }
 
-void incident_drop_member(struct global *g, struct member *m, struct out *out)
+void incident_drop_report(struct global *g, struct report *report, struct out *out)
 {
-    assert(!m->holds_open);
-    if (m->incident != NULL)
-        incident_remove_member(m);
-    member_delete(g, m, out);
+    assert(!report->holds_open);
+    if (report->incident != NULL)
+        incident_remove_report(report);
+    report_delete(g, report, out);
 }
 
 static bool is_open_elsewhere(const struct global *g, const struct incident *i)
@@ -152,14 +152,14 @@ void retention_restore_tombstones(struct global *g, struct out *out UNUSED)
 
 void incident_forget(struct global *g, struct incident *i, struct out *out)
 {
-    struct member *m, *next;
+    struct report *report, *next;
 
-    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
-        incident_remove_member(m);
-        if (report_is_tombstone(g, m))
-            member_put(g, m, out);
+    TAILQ_FOREACH_SAFE (report, &i->reports, incident_link, next) {
+        incident_remove_report(report);
+        if (report_is_tombstone(g, report))
+            report_put(g, report, out);
         else
-            incident_drop_member(g, m, out);
+            incident_drop_report(g, report, out);
     }
     timeline_forget(g, i, out);
     out_delete(out, GLOBAL_ROW_INCIDENT, incident_id(i));
@@ -182,37 +182,37 @@ static bool has_firing(const struct incident *i)
     return !TAILQ_EMPTY(&i->holding);
 }
 
-/* Evicts members once the table is three quarters full, because a full table would reject new
- * alerts. Resolved members go first, oldest first, even if their incident is retained. If none can
+/* Evicts reports once the table is three quarters full, because a full table would reject new
+ * alerts. Resolved reports go first, oldest first, even if their incident is retained. If none can
  * be evicted, it evicts a stream whose edge has resent its alerts from a new database. */
-static void purge_members(struct global *g, struct out *out)
+static void purge_reports(struct global *g, struct out *out)
 {
-    size_t limit = node_context(g)->limits.members_max - node_context(g)->limits.members_max / 4,
-           count_before = member_count(g);
-    /* `kept` is the first member that was requeued. When it comes up again, the whole queue has
+    size_t limit = node_context(g)->limits.reports_max - node_context(g)->limits.reports_max / 4,
+           count_before = report_count(g);
+    /* `kept` is the first report that was requeued. When it comes up again, the whole queue has
      * been checked. */
-    struct member *m, *kept = NULL;
+    struct report *report, *kept = NULL;
 
-    if (member_count(g) <= limit ||
-        members_version(g) == node_modules(g)->retention->searched_version)
+    if (report_count(g) <= limit ||
+        reports_version(g) == node_modules(g)->retention->searched_version)
         return;
-    for (size_t k = 0; k < PURGE_MEMBERS_BATCH && member_count(g) > limit; k++) {
-        m = member_first_resolved(g);
-        if (m == NULL || m == kept)
+    for (size_t k = 0; k < PURGE_REPORTS_BATCH && report_count(g) > limit; k++) {
+        report = report_first_resolved(g);
+        if (report == NULL || report == kept)
             break;
-        if (member_is_firing_elsewhere(m)) {
+        if (report_is_firing_elsewhere(report)) {
             if (kept == NULL)
-                kept = m;
-            member_requeue_resolved(g, m);
+                kept = report;
+            report_requeue_resolved(g, report);
         } else {
-            node_events(g)->drop_member(g, m, out);
+            node_events(g)->drop_report(g, report, out);
         }
     }
-    if (member_count(g) == count_before)
+    if (report_count(g) == count_before)
         streams_evict_superseded(g, out);
-    node_modules(g)->lifecycle->counts.members_forgotten += count_before - member_count(g);
+    node_modules(g)->lifecycle->counts.reports_forgotten += count_before - report_count(g);
     node_modules(g)->retention->searched_version =
-        member_count(g) == count_before ? members_version(g) : 0;
+        report_count(g) == count_before ? reports_version(g) : 0;
 }
 
 /* Incidents are evicted in the order in which they opened, so the node still has every incident
@@ -271,29 +271,29 @@ static bool forget_incidents(struct global *g, size_t limit, struct out *out)
     return true;
 }
 
-static bool is_past_retention(const struct global *g, const struct member *m)
+static bool is_past_retention(const struct global *g, const struct report *report)
 {
-    if (node_now(g).wall_ms - m->changed_wall_ms <= node_config(g)->retention_ms)
+    if (node_now(g).wall_ms - report->changed_wall_ms <= node_config(g)->retention_ms)
         return false;
-    return !member_is_firing_elsewhere(m) && !member_is_in_gap(g, m->incident, m);
+    return !report_is_firing_elsewhere(report) && !report_is_in_gap(g, report->incident, report);
 }
 
-/* Deletes the resolved members of firing incidents when their retention ends, because an incident
+/* Deletes the resolved reports of firing incidents when their retention ends, because an incident
  * can stay open indefinitely. Returns false if it stopped at the batch limit. */
-static bool forget_old_members(struct global *g, struct out *out)
+static bool forget_old_reports(struct global *g, struct out *out)
 {
     size_t done = 0;
 
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        struct member *m, *next;
+        struct report *report, *next;
 
         if (!has_firing(i))
             continue;
-        TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
-            if (!is_past_retention(g, m))
+        TAILQ_FOREACH_SAFE (report, &i->reports, incident_link, next) {
+            if (!is_past_retention(g, report))
                 continue;
-            incident_drop_member(g, m, out);
-            if (++done == PURGE_MEMBERS_BATCH)
+            incident_drop_report(g, report, out);
+            if (++done == PURGE_REPORTS_BATCH)
                 return false;
         }
     }
@@ -320,13 +320,13 @@ int64_t incidents_purge(struct global *g, struct out *out)
 {
     struct retention *t = node_modules(g)->retention;
 
-    purge_members(g, out);
+    purge_reports(g, out);
     make_room(g, out);
     if (node_now(g).mono_ms < t->purge_mono_ms)
         return t->purge_mono_ms;
     t->retry_above_n = 0;
     if (!forget_incidents(g, node_context(g)->limits.incidents_max, out) ||
-        !forget_old_members(g, out))
+        !forget_old_reports(g, out))
         return t->purge_mono_ms = node_now(g).mono_ms + MS_PER_S;
     t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
     incidents_purge_by(g, mirror_kinds_expire(g, out));

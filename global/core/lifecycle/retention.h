@@ -1,11 +1,11 @@
-/* Deletes resolved incidents, members and mirrors when their retention ends or a table is full. */
+/* Deletes resolved incidents, reports and mirrors when their retention ends or a table is full. */
 #pragma once
 
 #include "common/base/base.h"
 
 struct global;
 struct incident;
-struct member;
+struct report;
 struct out;
 struct retention;
 
@@ -16,7 +16,7 @@ struct retention *retention_new(void);
 int64_t incidents_purge(struct global *g, struct out *out);
 /* Schedules the next purge for no later than `at_mono_ms`. */
 void incidents_purge_by(struct global *g, int64_t at_mono_ms);
-/* Deletes a resolved incident with its rows, members and mirrors, and frees it. */
+/* Deletes a resolved incident with its rows, reports and mirrors, and frees it. */
 void incident_forget(struct global *g, struct incident *i, struct out *out);
 /* Restores the generation numbers of deleted incidents from their tombstones, at startup. */
 void retention_restore_tombstones(struct global *g, struct out *out);
@@ -25,9 +25,9 @@ void incident_free(struct incident *i);
  * forced early deletions. */
 int64_t incidents_retention_ms(const struct global *g);
 
-/* Removes a member from its incident and deletes it. The member must not hold the incident open. */
-void incident_drop_member(struct global *g, struct member *m, struct out *out);
+/* Removes a report from its incident and deletes it. The report must not hold the incident open. */
+void incident_drop_report(struct global *g, struct report *report, struct out *out);
 
-/* Frees all incidents when the engine is freed. The members keep dangling pointers to them, which
+/* Frees all incidents when the engine is freed. The reports keep dangling pointers to them, which
  * must not be used afterwards. */
 void incident_free_all(struct global *g);

@@ -9,18 +9,18 @@
 #include "global/core/paging/effects.h"
 #include "global/core/sites/reported_alerts.h"
 
-static int64_t trigger_wall_ms(const struct member *m)
+static int64_t trigger_wall_ms(const struct report *report)
 {
-    return max_i64(m->s.starts_wall_ms,
-                   annotation_wall_ms(m->s.annotations, SENDER_UNACKED_ANNOTATION));
+    return max_i64(report->s.starts_wall_ms,
+                   annotation_wall_ms(report->s.annotations, SENDER_UNACKED_ANNOTATION));
 }
 
 /* Returns when the alert was acknowledged according to the site's best-informed edge, or 0. */
-static int64_t acked_wall_ms(const struct member *m)
+static int64_t acked_wall_ms(const struct report *report)
 {
     int64_t acked = 0, triggered = 0;
 
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
         if (!same->holds_open)
             continue;
         acked = max_i64(acked, sender_ack_wall_ms(same->s.annotations));
@@ -30,25 +30,26 @@ static int64_t acked_wall_ms(const struct member *m)
 }
 
 /* M9: a suppressed alert neither prevents nor ends the acknowledgement of the others. */
-static bool is_ignored(const struct member *m)
+static bool is_ignored(const struct report *report)
 {
-    return member_is_left_out(m) && m->incident->standings.firing[STANDING_UNSUPPRESSED] > 0;
+    return report_is_left_out(report) &&
+           report->incident->standings.firing[STANDING_UNSUPPRESSED] > 0;
 }
 
 static void acknowledge_if_complete(struct global *g, struct incident *i, struct out *out)
 {
     struct external_ack ack = {.comment = STR_EMPTY};
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        int64_t wall_ms = member_is_from_sender(m) ? acked_wall_ms(m) : 0;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        int64_t wall_ms = report_is_from_sender(report) ? acked_wall_ms(report) : 0;
 
-        if (is_ignored(m))
+        if (is_ignored(report))
             continue;
         if (wall_ms == 0)
             return;
         if (wall_ms > ack.at_wall_ms)
-            ack.user = labels_get(m->s.labels, STR("sender"));
+            ack.user = labels_get(report->s.labels, STR("sender"));
         ack.at_wall_ms = max_i64(ack.at_wall_ms, wall_ms);
     }
     ack.id = sender_ack_id(ack.at_wall_ms, out_arena(out));
@@ -59,7 +60,7 @@ static void acknowledge_if_complete(struct global *g, struct incident *i, struct
 
 static void revoke_if_triggered(struct global *g, struct incident *i, struct out *out)
 {
-    const struct member *m;
+    const struct report *report;
     int64_t triggered = 0;
     bool any = false;
 
@@ -67,9 +68,9 @@ static void revoke_if_triggered(struct global *g, struct incident *i, struct out
         any |= !a->revoked && str_starts(str_from(a->id), STR(SENDER_ACK_PREFIX));
     if (!any)
         return;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!is_ignored(m))
-            triggered = max_i64(triggered, trigger_wall_ms(m));
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!is_ignored(report))
+            triggered = max_i64(triggered, trigger_wall_ms(report));
     }
     (void)incident_revoke_foreign_acks(g, i, STR(SENDER_ACK_PREFIX), triggered, STR("sender"),
                                        "the sender triggered the alert again", out);

@@ -18,16 +18,16 @@ static int64_t silenced_until_wall_ms(const struct global *g, const struct incid
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     int64_t all_ms = TIME_NEVER;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
         const struct silence *const *v;
         int64_t until_ms = 0;
 
-        if (m->edge_suppressed && !m->ignores_copy &&
-            !m->silenced) /* M9: the edge suppresses it. */
+        if (report->edge_suppressed && !report->ignores_copy &&
+            !report->silenced) /* M9: the edge suppresses it. */
             continue;
-        for (size_t n = global_silences_match(g, m->s.labels, i->team, a, &v); n-- > 0;)
+        for (size_t n = global_silences_match(g, report->s.labels, i->team, a, &v); n-- > 0;)
             until_ms = max_i64(until_ms, v[n]->ends_wall_ms);
         all_ms = min_i64(all_ms, until_ms);
     }
@@ -36,12 +36,12 @@ static int64_t silenced_until_wall_ms(const struct global *g, const struct incid
 
 static bool overrides_site(const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->owner.run == 0)
         return false;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->edge_suppressed && m->ignores_copy)
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->edge_suppressed && report->ignores_copy)
             return true;
     }
     return false;

@@ -26,11 +26,11 @@ static bool has_older_peer(const struct global *g)
     return false;
 }
 
-static void set_aside(const struct global *g, struct member *m)
+static void set_aside(const struct global *g, struct report *report)
 {
-    standing_set(g, m, STANDING_BYSTANDER);
-    m->suppression.spans_gap = true;
-    m->gaps = m->incident->ends.gaps;
+    standing_set(g, report, STANDING_BYSTANDER);
+    report->suppression.spans_gap = true;
+    report->gaps = report->incident->ends.gaps;
 }
 
 /* ---- resolving ---- */
@@ -48,39 +48,40 @@ static bool may_resolve(const struct incident *i)
 static void resolve(struct global *g, struct incident *i, struct out *out)
 {
     int64_t idle_ms = incident_idle_since_mono(i);
-    struct member *m;
+    struct report *report;
 
     lifecycle_resolve(g, i, "resolved", "all unsuppressed alerts are resolved", STR_EMPTY, out);
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        bool is_stored = member_is_bystander(m) && m->suppression.spans_gap;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        bool is_stored = report_is_bystander(report) && report->suppression.spans_gap;
 
         /* The alert has kept the incident open so far, so that time has no gap. */
-        if (!member_is_bystander(m))
+        if (!report_is_bystander(report))
             gaps_add_episode(
-                i, (struct time_span){min_i64(m->firing.episode.from_mono_ms, idle_ms), idle_ms});
-        set_aside(g, m);
+                i,
+                (struct time_span){min_i64(report->firing.episode.from_mono_ms, idle_ms), idle_ms});
+        set_aside(g, report);
         if (!is_stored)
-            member_put(g, m, out);
+            report_put(g, report, out);
     }
 }
 
-static bool fires_at_peer(const struct member *m)
+static bool fires_at_peer(const struct report *report)
 {
-    for (const struct member *p = NULL; (p = member_next_peer(m, p)) != NULL;) {
-        if (p->held && p->incident == m->incident)
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
+        if (p->held && p->incident == report->incident)
             return true;
     }
     return false;
 }
 
-void suppressed_resolve_after(struct global *g, const struct member *m, struct out *out)
+void suppressed_resolve_after(struct global *g, const struct report *report, struct out *out)
 {
-    struct incident *i = m->incident;
+    struct incident *i = report->incident;
 
-    if (member_is_bystander(m) || !may_resolve(i) || has_older_peer(g))
+    if (report_is_bystander(report) || !may_resolve(i) || has_older_peer(g))
         return;
     /* M5: a suppression by itself only pauses the run. */
-    if (incident_involved_count(i) > 0 && (member_is_left_out(m) || fires_at_peer(m)))
+    if (incident_involved_count(i) > 0 && (report_is_left_out(report) || fires_at_peer(report)))
         return;
     resolve(g, i, out);
 }
@@ -106,38 +107,39 @@ static bool has_concerned_anyone(const struct incident *i)
 }
 
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,
-                            const struct member *m)
+                            const struct report *report)
 {
-    if (!standing_is_suppressed(m) || !has_concerned_anyone(i) || has_older_peer(g))
+    if (!standing_is_suppressed(report) || !has_concerned_anyone(i) || has_older_peer(g))
         return false;
-    if (m->incident != i || member_is_bystander(m))
+    if (report->incident != i || report_is_bystander(report))
         return true;
     /* M1: a firing that the incident is about outlasts a short gap, with its answer or request. */
-    return !incident_is_in_gap(g, i) && gap_ends_firings(g, i, generation_gap_ms(g, i, m));
+    return !incident_is_in_gap(g, i) && gap_ends_firings(g, i, generation_gap_ms(g, i, report));
 }
 
 bool suppressed_were_alone(const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (has_concerned_anyone(i))
         return false;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (!member_is_bystander(m))
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (!report_is_bystander(report))
             return false;
     }
-    return i->members_n > 0;
+    return i->reports_n > 0;
 }
 
-void suppressed_note_return(const struct global *g, struct member *m)
+void suppressed_note_return(const struct global *g, struct report *report)
 {
-    if (!member_is_left_out(m) || m->incident->forced)
+    if (!report_is_left_out(report) || report->incident->forced)
         return;
-    if (m->incident->resolved)
-        set_aside(g, m);
+    if (report->incident->resolved)
+        set_aside(g, report);
     else
-        standing_set(g, m,
-                     has_concerned_anyone(m->incident) ? STANDING_SUPPRESSED : STANDING_BYSTANDER);
+        standing_set(g, report,
+                     has_concerned_anyone(report->incident) ? STANDING_SUPPRESSED
+                                                            : STANDING_BYSTANDER);
 }
 
 /* ---- a reopening that this node has missed ---- */
@@ -166,7 +168,7 @@ void suppressed_undo_move(struct global *g, struct incident *i, const struct inc
 {
     struct dedup *d = dedup_get(g, str_from(i->dedup_key));
     struct incident *unused = d->last;
-    struct member *m, *next;
+    struct report *report, *next;
 
     if (!has_moved_too_early(g, i, remote))
         return;
@@ -175,10 +177,10 @@ void suppressed_undo_move(struct global *g, struct incident *i, const struct inc
     d->last = i;
     d->generation = i->generation;
     i->standings.moved = 0;
-    TAILQ_FOREACH_SAFE (m, &unused->members, incident_link, next) {
-        lifecycle_add_resolved(g, i, m, out);
-        m->suppression.spans_gap = m->held;
-        member_put(g, m, out);
+    TAILQ_FOREACH_SAFE (report, &unused->reports, incident_link, next) {
+        lifecycle_add_resolved(g, i, report, out);
+        report->suppression.spans_gap = report->held;
+        report_put(g, report, out);
     }
     incident_put_row(unused, out); /* The history takes the resolve from this row. */
     incident_forget(g, unused, out);
@@ -199,39 +201,39 @@ static bool has_reopened_at_peer(const struct global *g, const struct incident *
 /* R7: a request for an incident whose alerts are all suppressed is about all of them. */
 static void apply_request(struct global *g, struct incident *i, struct out *out)
 {
-    struct member *m;
+    struct report *report;
 
     if (incident_involved_count(i) > 0 || !incident_has_open_request(i))
         return;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        standing_set(g, m, STANDING_SUPPRESSED);
-        member_put(g, m, out);
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        standing_set(g, report, STANDING_SUPPRESSED);
+        report_put(g, report, out);
     }
 }
 
-static struct member *first_unsuppressed(const struct incident *i)
+static struct report *first_unsuppressed(const struct incident *i)
 {
-    struct member *m = TAILQ_FIRST(&i->holding);
+    struct report *report = TAILQ_FIRST(&i->holding);
 
-    while (m != NULL && member_is_left_out(m))
-        m = TAILQ_NEXT(m, holding_link);
-    return m;
+    while (report != NULL && report_is_left_out(report))
+        report = TAILQ_NEXT(report, holding_link);
+    return report;
 }
 
 static void move_bystanders(struct global *g, struct incident *i, struct out *out)
 {
-    size_t left = i->members_n; /* If the generation is reused, each member moves to the end. */
-    struct member *m, *next;
+    size_t left = i->reports_n; /* If the generation is reused, each report moves to the end. */
+    struct report *report, *next;
 
     i->standings.moved = (unsigned)incident_left_count(i);
-    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+    TAILQ_FOREACH_SAFE (report, &i->reports, incident_link, next) {
         if (left-- == 0)
             break;
-        if (!m->held)
+        if (!report->held)
             continue;
-        incident_remove_member(m);
-        lifecycle_join(g, m, out);
-        member_put(g, m, out);
+        incident_remove_report(report);
+        lifecycle_join(g, report, out);
+        report_put(g, report, out);
     }
 }
 
@@ -241,10 +243,10 @@ void suppressed_review(struct global *g, struct incident *i, struct out *out)
         apply_request(g, i, out);
     /* A restart or a new holder has ended a suppression. */
     while (incident_holds_bystanders(i) && i->standings.firing[STANDING_UNSUPPRESSED] > 0) {
-        struct member *m = first_unsuppressed(i);
+        struct report *report = first_unsuppressed(i);
 
-        incident_on_member(g, m, MEMBER_UNSUPPRESSED, out);
-        member_put(g, m, out);
+        incident_on_report(g, report, REPORT_UNSUPPRESSED, out);
+        report_put(g, report, out);
     }
     if (!incident_holds_bystanders(i) || incident_bystanders_move_mono(g, i) > node_now(g).mono_ms)
         return;

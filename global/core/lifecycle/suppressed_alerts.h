@@ -8,11 +8,11 @@
 
 struct global;
 struct incident;
-struct member;
+struct report;
 struct out;
 
-/* Resolves the incident of a member that has just stopped firing, if the rest is suppressed. */
-void suppressed_resolve_after(struct global *g, const struct member *m, struct out *out);
+/* Resolves the incident of a report that has just stopped firing, if the rest is suppressed. */
+void suppressed_resolve_after(struct global *g, const struct report *report, struct out *out);
 /* Resolves the incident because another node has, which may have seen other events first. */
 void suppressed_follow_resolve(struct global *g, struct incident *i, const struct incident *remote,
                                struct out *out);
@@ -22,11 +22,11 @@ void suppressed_follow_resolve(struct global *g, struct incident *i, const struc
 void suppressed_undo_move(struct global *g, struct incident *i, const struct incident *remote,
                           struct out *out);
 
-/* Returns whether the firing member joins the resolved incident without reopening it. */
+/* Returns whether the firing report joins the resolved incident without reopening it. */
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,
-                            const struct member *m);
-/* Sets the standing of a member that has begun to fire in an incident that was resolved. */
-void suppressed_note_return(const struct global *g, struct member *m);
+                            const struct report *report);
+/* Sets the standing of a report that has begun to fire in an incident that was resolved. */
+void suppressed_note_return(const struct global *g, struct report *report);
 
 /* Reopens the incident or moves its bystanders if that is due, and applies requests to them. */
 void suppressed_review(struct global *g, struct incident *i, struct out *out);

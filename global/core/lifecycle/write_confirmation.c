@@ -31,7 +31,7 @@
 #define CREATION_ID "created"
 
 struct incident_write {
-    struct pending_write write; /* Must be the first member. */
+    struct pending_write write; /* Must be the first report. */
     char incident[INCIDENT_ID_N + 1];
     char id[sizeof(((struct ack *)0)->id)]; /* ID of the acknowledgement or the action, or "". */
     char asker[IDENTITY_NAME_MAX + 1];      /* The node that waits for this node's confirmation. */
@@ -239,8 +239,9 @@ static bool may_page_beyond_partition(const struct global *g, const struct incid
     if (i->system != NULL || !(lacks_node || global_cluster_is_partitioned(g)))
         return lacks_node;
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = first->member; m != NULL; m = firing_index_next_group(m)) {
-            if (lacks_node && duty_until_for_group(g, m->stream) == 0)
+        for (const struct report *report = first->report; report != NULL;
+             report = firing_index_next_group(report)) {
+            if (lacks_node && duty_until_for_group(g, report->stream) == 0)
                 return true;
         }
     }
@@ -390,7 +391,7 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 /* ---- requests that wait for the acknowledgements of a digest to be confirmed ---- */
 
 struct acks_write {
-    struct pending_write write; /* Must be the first member. */
+    struct pending_write write; /* Must be the first report. */
     struct ack_counts counts;
     acks_answer_fn answer;
     bool checked;    /* Each ack has been checked once, which asks the paging node if necessary. */

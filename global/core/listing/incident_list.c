@@ -28,12 +28,12 @@
 
 static struct str summary_of(const struct incident *i)
 {
-    const struct member *m =
-        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->members) : TAILQ_FIRST(&i->holding);
+    const struct report *report =
+        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->reports) : TAILQ_FIRST(&i->holding);
     struct str text;
 
     if (i->system == NULL)
-        return m != NULL ? incident_summary_of(m->s.annotations) : STR_EMPTY;
+        return report != NULL ? incident_summary_of(report->s.annotations) : STR_EMPTY;
     text = system_alert_is_manual(i->system) ? manual_description(i->system) : i->system->summary;
     return str_sub(text, 0, utf8_truncated_length(text, INCIDENT_SUMMARY_MAX));
 }

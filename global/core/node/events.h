@@ -17,27 +17,27 @@ struct global_options;
 struct incident;
 struct json_object;
 struct json_writer;
-struct member;
-struct member_state;
+struct report;
+struct report_state;
 struct opt_out;
 struct out;
 struct site;
 struct stream;
 
-enum member_change {
+enum report_change {
     /* The alert started firing, or a new episode replaced one whose resolution was never
      * received. */
-    MEMBER_OPENED,
+    REPORT_OPENED,
     /* The stream reports the alert as resolved. This may be the first report of the alert. */
-    MEMBER_RESOLVED,
-    MEMBER_REFRESHED,    /* A newer row has the same state, but its strings may have changed. */
-    MEMBER_SUPPRESSED,   /* The firing alert became suppressed. m->s.suppressed has the cause. */
-    MEMBER_UNSUPPRESSED, /* The firing alert stopped being suppressed. */
-    /* `holds_open` became false, although the member's stream has not reported a
+    REPORT_RESOLVED,
+    REPORT_REFRESHED,    /* A newer row has the same state, but its strings may have changed. */
+    REPORT_SUPPRESSED,   /* The firing alert became suppressed. m->s.suppressed has the cause. */
+    REPORT_UNSUPPRESSED, /* The firing alert stopped being suppressed. */
+    /* `holds_open` became false, although the report's stream has not reported a
      * resolution. */
-    MEMBER_RELEASED,
-    /* `holds_open` became true again, because the member's stream has reconnected. */
-    MEMBER_HELD
+    REPORT_RELEASED,
+    /* `holds_open` became true again, because the report's stream has reconnected. */
+    REPORT_HELD
 };
 
 struct global_events {
@@ -49,23 +49,24 @@ struct global_events {
 
     /* ---- from sites/ ---- */
 
-    /* A member has changed. Its fields are up to date, and its row is written after the callback,
+    /* A report has changed. Its fields are up to date, and its row is written after the callback,
      * which may add it to an incident. silences/ raises this event too. */
-    void (*on_member)(struct global *g, struct member *m, enum member_change change,
+    void (*on_report)(struct global *g, struct report *report, enum report_change change,
                       struct out *out);
     /* A late report shows that the alert was resolved before its current episode began. */
-    void (*on_past_episode)(struct global *g, struct member *m, const struct member_state *row,
+    void (*on_past_episode)(struct global *g, struct report *report, const struct report_state *row,
                             struct out *out);
-    /* The member's stream is about to be evicted, and the given episode of stream `heir` continues
+    /* The report's stream is about to be evicted, and the given episode of stream `heir` continues
      * the same alert. */
-    void (*on_heir)(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
-                    uint64_t episode);
-    /* Removes a member from its incident and frees it. The member must not hold the incident open.
-     * lifecycle/ also evicts members through this callback. */
-    void (*drop_member)(struct global *g, struct member *m, struct out *out);
+    void (*on_heir)(struct global *g, struct report *report, const struct stream *heir,
+                    uint64_t epoch, uint64_t episode);
+    /* Removes a report from its incident and frees it. The report must not hold the incident open.
+     * lifecycle/ also evicts reports through this callback. */
+    void (*drop_report)(struct global *g, struct report *report, struct out *out);
     /* Returns whether another node saw the alert resolve while this node could not reach its site.
      */
-    bool (*resolved_elsewhere)(const struct global *g, const struct member *m, struct arena *a);
+    bool (*resolved_elsewhere)(const struct global *g, const struct report *report,
+                               struct arena *a);
     /* A stream or a site has connected, disconnected or become silent. */
     void (*on_contact_change)(struct global *g);
     /* A request has arrived from one of a site's edges. */
@@ -109,7 +110,7 @@ struct global_events {
 
     /* An override was added or canceled. */
     void (*on_overrides_changed)(struct global *g);
-    /* The active silences have changed, and on_member has been called for the affected members. */
+    /* The active silences have changed, and on_report has been called for the affected reports. */
     void (*on_silences_changed)(struct global *g);
     /* See incident_assigned_team. */
     const struct team *(*assigned_team)(const struct global *g, const struct incident *i);

@@ -3,13 +3,13 @@
 
 #include "common/base/base.h"
 
-#define GLOBAL_MEMBERS_MAX 200000
+#define GLOBAL_REPORTS_MAX 200000
 #define GLOBAL_INCIDENTS_MAX 100000
 #define GLOBAL_STREAMS_MAX 4096
 #define GLOBAL_MIRRORS_MAX 100000
 
 struct global_limits {  /* A field that is 0 selects the corresponding GLOBAL_*_MAX default. */
-    size_t members_max; /* Maximum number of members, summed over all sites. */
+    size_t reports_max; /* Maximum number of reports, summed over all sites. */
     /* Above this number, resolved incidents are deleted before their retention ends. */
     size_t incidents_max;
     size_t streams_max;
@@ -18,10 +18,10 @@ struct global_limits {  /* A field that is 0 selects the corresponding GLOBAL_*_
 
 /* Returns the limits for a value of --alerts.max. The mirror limit grows by as much as that value
  * exceeds the default. */
-static inline struct global_limits global_limits_for(size_t members_max)
+static inline struct global_limits global_limits_for(size_t reports_max)
 {
-    size_t more = members_max > GLOBAL_MEMBERS_MAX ? members_max - GLOBAL_MEMBERS_MAX : 0;
+    size_t more = reports_max > GLOBAL_REPORTS_MAX ? reports_max - GLOBAL_REPORTS_MAX : 0;
 
-    return (struct global_limits){.members_max = members_max,
+    return (struct global_limits){.reports_max = reports_max,
                                   .mirrors_max = GLOBAL_MIRRORS_MAX + more};
 }

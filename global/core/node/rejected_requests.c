@@ -12,7 +12,7 @@
 /* How long without rejections before the alarm is cleared. Edges retry every minute. */
 #define CLEAR_AFTER_MS (5 * MS_PER_MIN)
 
-enum limited_table { LIMITED_STREAMS, LIMITED_MEMBERS, LIMITED_TABLES };
+enum limited_table { LIMITED_STREAMS, LIMITED_REPORTS, LIMITED_TABLES };
 
 struct table_state {
     /* Times of the first and the latest rejection. since_mono_ms is 0 if the table is not full. */
@@ -43,7 +43,7 @@ const char *rejection_name(enum rejection_cause why)
         [REJECTED_NOT_FOUND] = "not_found",
         [REJECTED_FOREIGN_STREAM] = "foreign_stream",
         [REJECTED_TOO_MANY_STREAMS] = "too_many_streams",
-        [REJECTED_TOO_MANY_MEMBERS] = "too_many_members",
+        [REJECTED_TOO_MANY_REPORTS] = "too_many_members",
         [REJECTED_FENCED] = "fenced",
         [REJECTED_NEED_BASE] = "need_base",
         [REJECTED_UNKNOWN_KIND] = "unknown_kind",
@@ -85,8 +85,8 @@ void global_count_rejection(struct global *g, struct out *out, const struct engi
     const struct identity *id = &r->who.identity;
 
     node_modules(g)->rejections->counts[why]++;
-    if (why == REJECTED_TOO_MANY_STREAMS || why == REJECTED_TOO_MANY_MEMBERS)
-        note_full_table(g, why == REJECTED_TOO_MANY_STREAMS ? LIMITED_STREAMS : LIMITED_MEMBERS);
+    if (why == REJECTED_TOO_MANY_STREAMS || why == REJECTED_TOO_MANY_REPORTS)
+        note_full_table(g, why == REJECTED_TOO_MANY_STREAMS ? LIMITED_STREAMS : LIMITED_REPORTS);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REJECTED,
                                          .site = str_from(id->site),
                                          .node = str_from(id->node),
@@ -115,7 +115,7 @@ void global_reject(struct global *g, struct out *out, const struct engine_reques
 int64_t rejections_run_alarms(struct global *g, struct out *out)
 {
     static const char *const names[] = {
-        [LIMITED_STREAMS] = "streams", [LIMITED_MEMBERS] = "alerts"};
+        [LIMITED_STREAMS] = "streams", [LIMITED_REPORTS] = "alerts"};
     int64_t next = TIME_NEVER;
 
     for (size_t i = 0; i < LIMITED_TABLES; i++) {

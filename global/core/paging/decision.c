@@ -35,15 +35,15 @@ bool incident_step_is_interrupted(const struct incident *i)
 
 bool incident_is_known_to_fire(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->resolved)
         return false;
     if (i->system != NULL)
         return !incident_suppressed(g, i);
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (member_may_page(m) && stream_live(m->stream) && stream_is_fully_received(m->stream) &&
-            member_resolved_elsewhere(m) == NULL)
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report_may_page(report) && stream_live(report->stream) &&
+            stream_is_fully_received(report->stream) && report_resolved_elsewhere(report) == NULL)
             return true;
     }
     return false;
@@ -196,7 +196,7 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
     in->sites.silent_ms = unreachable_silent_mono(i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first)
         in->sites.were_heard |= first->site->last_heard_mono_ms > i->step_received_mono_ms &&
-                                member_may_page(first->member) && !first->site->has_groups;
+                                report_may_page(first->report) && !first->site->has_groups;
 }
 
 static struct decide_resolve resolve_of(const struct global *g, const struct incident *i)

@@ -78,15 +78,15 @@ static bool is_alarm(const struct incident *i)
 static int64_t firing_since_mono(const struct global *g, const struct incident *i)
 {
     int64_t since_ms = i->begun_mono_ms;
-    const struct member *m;
+    const struct report *report;
 
     if (is_alarm(i) && node_context(g)->fresh && node_context(g)->crashed)
         return since_ms - ALARM_DETECTION_MS;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
         /* An edge of an older release reports no age. */
-        since_ms =
-            min_i64(since_ms, m->s.age_ms >= 0 ? m->firing.episode.from_mono_ms
-                                               : past_wall_to_mono(g, m->s.first_seen_wall_ms));
+        since_ms = min_i64(since_ms, report->s.age_ms >= 0
+                                         ? report->firing.episode.from_mono_ms
+                                         : past_wall_to_mono(g, report->s.first_seen_wall_ms));
     }
     return since_ms;
 }

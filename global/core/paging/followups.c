@@ -514,7 +514,7 @@ static const struct dedup *still_firing_as(const struct global *g, const struct 
                                            struct arena *a)
 {
     const struct incident *i = m->incident;
-    const struct member *any = TAILQ_FIRST(&i->members);
+    const struct report *any = TAILQ_FIRST(&i->reports);
     const struct dedup *d;
 
     if (m->event != NOTICE_RESOLVED || m->to->key[0] != '\0' || m->to->self_repeating ||

@@ -28,7 +28,7 @@
 
 #define TWILIO_SID_N 34
 
-/* Builds the only alert of an incident without members, because receivers expect at least one. A
+/* Builds the only alert of an incident without reports, because receivers expect at least one. A
  * system incident has its own alert. Any other incident gets a placeholder, for example after its
  * site was deleted. */
 static struct notice_alert *only_alert(const struct incident *i, const struct notice_page *page,
@@ -142,7 +142,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
     struct notice *n = ARENA_NEW(a, struct notice);
     const struct message_subject subject = add_subject(i, page, a);
     const struct ack *snooze = page->event == NOTICE_ACKNOWLEDGED ? ack_announced_snooze(i) : NULL;
-    struct notice_alert *alerts = listed_members_copy(&subject.named, a);
+    struct notice_alert *alerts = listed_reports_copy(&subject.named, a);
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
 
@@ -160,7 +160,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
                          .resolved = notice_event_closes(page->event),
                          .alerts_n = subject.named.n,
                          .truncated_alerts = subject.named.total - subject.named.n,
-                         .suppressed = listed_members_copy(&subject.suppressed, a),
+                         .suppressed = listed_reports_copy(&subject.suppressed, a),
                          .suppressed_n = subject.suppressed.n,
                          .page = page};
     if (n->alerts_n == 0) {
@@ -359,14 +359,15 @@ static struct digest_entry entry_of(const struct incident *i, struct notice_page
                                     struct arena *a)
 {
     const struct message_subject subject = add_subject(i, page, a);
-    const struct member *m = subject.named.n > 0 ? subject.named.v[0] : TAILQ_FIRST(&i->members);
+    const struct report *report =
+        subject.named.n > 0 ? subject.named.v[0] : TAILQ_FIRST(&i->reports);
     struct digest_entry ret = {.page = page, .rank = severity_of(page->severity)};
 
     if (i->system != NULL) {
         ret.labels = i->system->labels;
-    } else if (m != NULL) {
-        ret.labels = m->s.labels;
-        ret.annotations = m->s.annotations;
+    } else if (report != NULL) {
+        ret.labels = report->s.labels;
+        ret.annotations = report->s.annotations;
     }
     return ret;
 }

@@ -33,34 +33,36 @@ static void add_candidate(struct choice *c, struct str node)
     }
 }
 
-/* Returns whether the stale member is the only information about its alert, although other edges
+/* Returns whether the stale report is the only information about its alert, although other edges
  * of its group are live. The group is not unreachable then, so the node with paging duty pages. */
-static bool is_only_report(const struct member *m)
+static bool is_only_report(const struct report *report)
 {
-    if (m->doubted || group_silent(m->stream) || member_resolved_elsewhere(m) != NULL)
+    if (report->doubted || group_silent(report->stream) ||
+        report_resolved_elsewhere(report) != NULL)
         return false;
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
         if (stream_live(same->stream) && same->s.firing)
             return false;
     }
     return true;
 }
 
-static bool needs_paging(const struct member *m)
+static bool needs_paging(const struct report *report)
 {
-    return m->holds_open && member_may_page(m) && (stream_live(m->stream) || is_only_report(m));
+    return report->holds_open && report_may_page(report) &&
+           (stream_live(report->stream) || is_only_report(report));
 }
 
-/* Iterates over one member that needs paging for each edge group of the site. Pass NULL as `after`
+/* Iterates over one report that needs paging for each edge group of the site. Pass NULL as `after`
  * to start. */
-static const struct member *next_group_to_page(const struct firing_site *first,
-                                               const struct member *after)
+static const struct report *next_group_to_page(const struct firing_site *first,
+                                               const struct report *after)
 {
-    const struct member *m = after != NULL ? firing_index_next_group(after) : first->member;
+    const struct report *report = after != NULL ? firing_index_next_group(after) : first->report;
 
-    while (m != NULL && !needs_paging(m))
-        m = firing_index_next(m);
-    return m;
+    while (report != NULL && !needs_paging(report))
+        report = firing_index_next(report);
+    return report;
 }
 
 /* Adds the nodes that may have paging duty for the stream's edge group. Returns whether this node
@@ -95,8 +97,9 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
             add_candidate(&c, node_config(g)->nodes[n].name);
     }
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = NULL; (m = next_group_to_page(first, m)) != NULL;)
-            self |= add_group_candidates(g, m->stream, &c);
+        for (const struct report *report = NULL;
+             (report = next_group_to_page(first, report)) != NULL;)
+            self |= add_group_candidates(g, report->stream, &c);
     }
     if (self) {
         add_candidate(&c, str_from(node_name(g)));
@@ -159,8 +162,9 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
     if (i->system != NULL)
         return !node_context(g)->stopping && has_caught_up(g, i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = NULL; (m = next_group_to_page(first, m)) != NULL;) {
-            if (duty_allows_send(g, m->stream))
+        for (const struct report *report = NULL;
+             (report = next_group_to_page(first, report)) != NULL;) {
+            if (duty_allows_send(g, report->stream))
                 return true;
         }
     }

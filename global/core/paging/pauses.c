@@ -15,15 +15,16 @@
  */
 static bool is_suppressed_only_here(const struct global *g, const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (i->inhibition.active)
         return false;
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->silenced)
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->silenced)
             return false;
-        if (!str_starts(m->s.suppressed, STR("inhibited:")) && m->s.suppressed_until_wall_ms > 0 &&
-            m->s.suppressed_until_wall_ms <= i->step_wall_ms)
+        if (!str_starts(report->s.suppressed, STR("inhibited:")) &&
+            report->s.suppressed_until_wall_ms > 0 &&
+            report->s.suppressed_until_wall_ms <= i->step_wall_ms)
             return true;
     }
     return unrelayed_firing_peer(g, i).n > 0;
@@ -32,10 +33,10 @@ static bool is_suppressed_only_here(const struct global *g, const struct inciden
 /* M4: a wait for group_wait delays a step as a gap does, so changing labels reach the backup. */
 static bool has_waiting_alert(const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!m->silenced && str_eq_c(m->s.suppressed, FORWARD_WAIT_CAUSE))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!report->silenced && str_eq_c(report->s.suppressed, FORWARD_WAIT_CAUSE))
             return !i->inhibition.active;
     }
     return false;

@@ -153,17 +153,17 @@ int64_t incident_backlog_mono(const struct global *g, const struct incident *i)
 {
     bool is_from_backup =
         node_context(g)->regressed && i->step_received_mono_ms <= node_context(g)->started_mono_ms;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        const struct stream *s = m->stream;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        const struct stream *s = report->stream;
         int64_t until_ms = s->site->duty_since_mono_ms +
                            (s->last_heard_mono_ms < 0 ? TAKEOVER_MS : BACKLOG_WAIT_MS);
 
         if (s->site->duty && until_ms > node_now(g).mono_ms &&
             (is_from_backup ||
              (s->high_epoch == stream_known(s)->epoch && s->high > stream_known(s)->cursor) ||
-             member_resolved_elsewhere(m) != NULL))
+             report_resolved_elsewhere(report) != NULL))
             return until_ms;
     }
     return 0;

@@ -162,15 +162,15 @@ void unreachable_on_contact(struct global *g, const struct stream *s, struct out
 
 /* ---- incidents at unreachable sites ---- */
 
-/* Iterates over one unsuppressed member for each edge group of the site. Pass NULL as `after` to
+/* Iterates over one unsuppressed report for each edge group of the site. Pass NULL as `after` to
  * start. */
-static const struct member *next_group(const struct firing_site *first, const struct member *after)
+static const struct report *next_group(const struct firing_site *first, const struct report *after)
 {
-    const struct member *m = after != NULL ? firing_index_next_group(after) : first->member;
+    const struct report *report = after != NULL ? firing_index_next_group(after) : first->report;
 
-    while (m != NULL && !member_may_page(m))
-        m = firing_index_next(m);
-    return m;
+    while (report != NULL && !report_may_page(report))
+        report = firing_index_next(report);
+    return report;
 }
 
 /* Returns a stream of the incident's first group with unsuppressed alerts if all such groups are
@@ -184,12 +184,12 @@ static const struct stream *first_unreachable_group(const struct global *g,
     if (!node_modules(g)->unreachable_sites->any)
         return NULL;
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = NULL; (m = next_group(first, m)) != NULL;) {
-            if (m->stream->unreachable_pager[0] == '\0')
+        for (const struct report *report = NULL; (report = next_group(first, report)) != NULL;) {
+            if (report->stream->unreachable_pager[0] == '\0')
                 return NULL;
             if (found == NULL ||
-                (found->site == first->site && strcmp(m->stream->group, found->group) < 0))
-                found = m->stream;
+                (found->site == first->site && strcmp(report->stream->group, found->group) < 0))
+                found = report->stream;
         }
     }
     return found;
@@ -216,8 +216,8 @@ int64_t unreachable_silent_mono(const struct incident *i)
     int64_t at = 0;
 
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
-        for (const struct member *m = NULL; (m = next_group(first, m)) != NULL;)
-            at = max_i64(at, silent_mono(m->stream));
+        for (const struct report *report = NULL; (report = next_group(first, report)) != NULL;)
+            at = max_i64(at, silent_mono(report->stream));
     }
     return at;
 }

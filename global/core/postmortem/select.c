@@ -117,21 +117,22 @@ static void copy_entry(struct postmortem *p, const struct postmortem_incident *t
 static void copy_alerts(struct postmortem *p, const struct postmortem_incident *to,
                         const struct incident *i)
 {
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
         if (p->has_more_states)
             return;
-        if (m->s.firing && !m->holds_open) /* The edge has missed the end of the alert. */
+        if (report->s.firing && !report->holds_open) /* The edge has missed the end of the alert. */
             continue;
-        postmortem_add_state(p,
-                             (struct postmortem_alert_state){.incident = to,
-                                                             .site = member_site(m),
-                                                             .recorded_wall_ms = m->changed_wall_ms,
-                                                             .starts_wall_ms = m->s.starts_wall_ms,
-                                                             .ends_wall_ms = m->s.ends_wall_ms,
-                                                             .firing = m->s.firing},
-                             m->s.labels);
+        postmortem_add_state(
+            p,
+            (struct postmortem_alert_state){.incident = to,
+                                            .site = report_site(report),
+                                            .recorded_wall_ms = report->changed_wall_ms,
+                                            .starts_wall_ms = report->s.starts_wall_ms,
+                                            .ends_wall_ms = report->s.ends_wall_ms,
+                                            .firing = report->s.firing},
+            report->s.labels);
     }
 }
 

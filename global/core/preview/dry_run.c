@@ -252,7 +252,7 @@ struct dry_run *dry_run_new(const struct dry_run_options *options)
     d->engine =
         options->new_engine(&(struct global_options){.node = NODE_NAME,
                                                      .zones = options->zones,
-                                                     .limits = {.members_max = TABLE_SIZE_MAX,
+                                                     .limits = {.reports_max = TABLE_SIZE_MAX,
                                                                 .incidents_max = TABLE_SIZE_MAX,
                                                                 .mirrors_max = TABLE_SIZE_MAX},
                                                      .dry_run = {.on_tick = on_tick, .arg = d}});
@@ -313,10 +313,10 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
     struct alert_input *in = arg;
     const struct dry_run_alert *a = in->alert;
     struct stream *s = connect_site(g, a->site, out);
-    const struct member *m = s != NULL ? member_find(s, in->fp) : NULL;
-    bool was_firing = m != NULL && m->s.firing;
+    const struct report *report = s != NULL ? report_find(s, in->fp) : NULL;
+    bool was_firing = report != NULL && report->s.firing;
     struct now now = node_now(g);
-    struct member_state row;
+    struct report_state row;
 
     in->stream = s;
     if (s == NULL || (a->resolved && !was_firing))
@@ -324,34 +324,34 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
     s->last_heard_mono_ms = s->site->last_heard_mono_ms = now.mono_ms;
     s->high = ++s->at.cursor;
     s->stored = s->at;
-    row = (struct member_state){
+    row = (struct report_state){
         .gap_ms = -1,
         .epoch = s->at.epoch,
         .seq = s->at.cursor,
-        .episode = was_firing ? m->s.episode : s->at.cursor,
+        .episode = was_firing ? report->s.episode : s->at.cursor,
         .firing = !a->resolved,
         .suppressed = a->suppressed,
         .labels = labels_with(out_arena(out), a->labels, STR("site"), a->site),
-        .starts_wall_ms = was_firing ? m->s.starts_wall_ms : now.wall_ms,
+        .starts_wall_ms = was_firing ? report->s.starts_wall_ms : now.wall_ms,
         .ends_wall_ms = a->resolved ? now.wall_ms : 0,
-        .first_seen_wall_ms = was_firing ? m->s.first_seen_wall_ms : now.wall_ms,
+        .first_seen_wall_ms = was_firing ? report->s.first_seen_wall_ms : now.wall_ms,
         .transitions = 1};
-    /* In a conditional expression, gcc 14.2 would read through `m` even if it is NULL. */
+    /* In a conditional expression, gcc 14.2 would read through `report` even if it is NULL. */
     if (was_firing)
-        row.transitions += m->s.transitions;
-    (void)member_apply(g, s, in->fp, &row, out);
+        row.transitions += report->s.transitions;
+    (void)report_apply(g, s, in->fp, &row, out);
 }
 
 const struct incident *dry_run_alert(struct dry_run *d, const struct dry_run_alert *alert)
 {
     struct alert_input in = {.alert = alert,
                              .fp = alert->fp != 0 ? alert->fp : labels_fingerprint(alert->labels)};
-    const struct member *m;
+    const struct report *report;
 
     assert(identity_name_valid(alert->site));
     tick(d, apply_alert, &in);
-    m = in.stream != NULL ? member_find(in.stream, in.fp) : NULL;
-    return m != NULL ? m->incident : NULL;
+    report = in.stream != NULL ? report_find(in.stream, in.fp) : NULL;
+    return report != NULL ? report->incident : NULL;
 }
 
 /* ---- user actions ---- */

@@ -19,13 +19,13 @@ static int check_labels(struct labels labels, struct err *err)
 
     if (labels.n == 0)
         return err_set(err, -EINVAL, "the alert must have at least one label");
-    if (labels.n > MEMBER_LABELS_MAX)
-        return err_set(err, -EINVAL, "too many labels (maximum %d)", MEMBER_LABELS_MAX);
+    if (labels.n > REPORT_LABELS_MAX)
+        return err_set(err, -EINVAL, "too many labels (maximum %d)", REPORT_LABELS_MAX);
     LABELS_EACH (&labels, l) {
-        if (l->name.n > MEMBER_NAME_MAX || !label_name_valid_utf8(l->name))
+        if (l->name.n > REPORT_NAME_MAX || !label_name_valid_utf8(l->name))
             return err_set(err, -EINVAL, "label names must be UTF-8 text of 1 to %d bytes",
-                           MEMBER_NAME_MAX);
-        if (l->value.n > MEMBER_LABEL_MAX || !utf8_valid(l->value))
+                           REPORT_NAME_MAX);
+        if (l->value.n > REPORT_LABEL_MAX || !utf8_valid(l->value))
             return err_set(err, -EINVAL,
                            "the value of label \"" STR_FMT "\" must be UTF-8 text of at most 1 KiB",
                            STR_ARG(l->name));

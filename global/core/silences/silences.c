@@ -283,18 +283,18 @@ bool global_silences_mute(const struct global *g, struct labels l, const struct 
     return global_silences_match(g, l, assigned, a, &v) > 0;
 }
 
-bool global_silences_apply(const struct global *g, struct member *m)
+bool global_silences_apply(const struct global *g, struct report *report)
 {
-    const struct team *assigned = node_events(g)->assigned_team(g, m->incident);
-    struct str cause = m->s.suppressed, prefix = STR("silence:");
-    bool silenced = m->silenced, ignored = m->ignores_copy;
+    const struct team *assigned = node_events(g)->assigned_team(g, report->incident);
+    struct str cause = report->s.suppressed, prefix = STR("silence:");
+    bool silenced = report->silenced, ignored = report->ignores_copy;
     bool is_copy =
         str_starts(cause, prefix) && silence_is_copy_id(str_sub(cause, prefix.n, cause.n));
 
-    member_set_silenced(m, global_silences_mute(g, m->s.labels, assigned));
-    m->silenced_by_copy &= is_copy;
-    m->ignores_copy = assigned != NULL && is_copy;
-    return silenced != m->silenced || ignored != m->ignores_copy;
+    report_set_silenced(report, global_silences_mute(g, report->s.labels, assigned));
+    report->silenced_by_copy &= is_copy;
+    report->ignores_copy = assigned != NULL && is_copy;
+    return silenced != report->silenced || ignored != report->ignores_copy;
 }
 
 static bool matches_changed_silence(const struct global_silences *t, struct labels l)
@@ -313,16 +313,17 @@ static bool matches_changed_silence(const struct global_silences *t, struct labe
 /* Raises an event for each alert that has become silenced or unsilenced. Normally only alerts that
  * match a changed silence are checked. All alerts are checked if many silences have changed or the
  * configuration was reloaded. */
-static void review_members(struct global *g, struct out *out)
+static void review_reports(struct global *g, struct out *out)
 {
     struct global_silences *t = state_of(g);
     bool all = t->changed.n > TARGETED_REVIEW_MAX || t->config != node_config(g);
 
-    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (!m->holds_open || (!all && !matches_changed_silence(t, m->s.labels)) ||
-            !global_silences_apply(g, m))
+    for (struct report *report = report_first(g); report != NULL; report = report_next(report)) {
+        if (!report->holds_open || (!all && !matches_changed_silence(t, report->s.labels)) ||
+            !global_silences_apply(g, report))
             continue;
-        node_events(g)->on_member(g, m, m->silenced ? MEMBER_SUPPRESSED : MEMBER_UNSUPPRESSED, out);
+        node_events(g)->on_report(g, report,
+                                  report->silenced ? REPORT_SUPPRESSED : REPORT_UNSUPPRESSED, out);
     }
     node_events(g)->on_silences_changed(g);
 }
@@ -352,14 +353,15 @@ size_t global_silences_count(const struct global *g, const struct silence *s, si
     size_t covered = 0, others = 0;
     const struct team *assigned;
 
-    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (!matchers_match(&s->sets[0], m->s.labels) || !m->holds_open ||
-            member_is_duplicate(m, NULL))
+    for (const struct report *report = report_first(g); report != NULL;
+         report = report_next(report)) {
+        if (!matchers_match(&s->sets[0], report->s.labels) || !report->holds_open ||
+            report_is_duplicate(report, NULL))
             continue;
-        assigned = node_events(g)->assigned_team(g, m->incident);
+        assigned = node_events(g)->assigned_team(g, report->incident);
         if (silence_covers_team(node_config(g), s,
                                 assigned != NULL ? assigned
-                                                 : team_owner(node_config(g), m->s.labels)))
+                                                 : team_owner(node_config(g), report->s.labels)))
             covered++;
         else
             others++;
@@ -494,7 +496,7 @@ static void start(struct global *g, struct out *out)
                               str_hash(str_from(node_name(g)))));
     upgrade_silences(g, out);
     silence_set_watch(t->set, collect_id, &t->changed);
-    for (struct member *a = member_first(g); a != NULL; a = member_next(a))
+    for (struct report *a = report_first(g); a != NULL; a = report_next(a))
         (void)global_silences_apply(g, a);
     t->config = node_config(g);
     t->reminded_wall_ms = node_now(g).wall_ms - MS_PER_DAY;
@@ -524,7 +526,7 @@ static void free_state(void *state)
 }
 
 struct new_silence {
-    struct pending_write write; /* Must be the first member. */
+    struct pending_write write; /* Must be the first report. */
     char id[ID_N + 1];
 };
 
@@ -645,7 +647,7 @@ static int64_t step(struct global *g, struct out *out)
     queue_all_if_teams_changed(g, out);
     if (t->changed.n > 0 || t->config != node_config(g)) {
         handle_expired(g, out);
-        review_members(g, out);
+        review_reports(g, out);
         t->changed.n = 0;
         t->config = node_config(g);
         t->remind_wall_ms = 0;
@@ -680,7 +682,7 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
     metrics_family(m, name, "gauge", "Number of global silences, by state.");
     for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
         metrics_labeled(m, name, "state", silence_state_text(i), s.by_state[i]);
-    for (const struct member *a = member_first(g); a != NULL; a = member_next(a))
+    for (const struct report *a = report_first(g); a != NULL; a = report_next(a))
         silenced += a->silenced && a->holds_open;
     metrics_gauge(m, "tocsin_global_alerts_silenced",
                   "Number of firing alerts that are suppressed by a global silence.", silenced);

@@ -1,5 +1,5 @@
 /* Owns the global silences, which can be created on any global node and apply on all of them. While
- * a silence is active, the alerts that it covers do not page (see member_suppressed and
+ * a silence is active, the alerts that it covers do not page (see report_suppressed and
  * incident_suppressed).
  *
  * Each silence is stored and replicated as a mirror named "silence/ID" (see replication/mirrors.h).
@@ -19,7 +19,7 @@
 #define GLOBAL_SILENCES_RETENTION_MS (5 * MS_PER_DAY)
 
 struct global;
-struct member;
+struct report;
 struct team;
 struct mirror_kind;
 
@@ -31,7 +31,7 @@ size_t global_silences_match(const struct global *g, struct labels l, const stru
                              struct arena *a, const struct silence *const **ret);
 bool global_silences_mute(const struct global *g, struct labels l, const struct team *assigned);
 /* Updates which silences apply to the alert, and returns whether that has changed. */
-bool global_silences_apply(const struct global *g, struct member *m);
+bool global_silences_apply(const struct global *g, struct report *report);
 
 void global_silences_metrics(const struct global *g, struct metrics *m);
 

@@ -12,15 +12,15 @@
 #define LONG_AGO_MS (INT64_MIN / 4)
 
 struct global;
-struct member;
-struct member_state;
+struct report;
+struct report_state;
 
 struct time_span {
     int64_t from_mono_ms, to_mono_ms;
 };
 
-/* The current firing of a member. */
-struct member_firing {
+/* The current firing of a report. */
+struct report_firing {
     struct episode_id first, last;
     int64_t first_starts_wall_ms;
     int64_t began_mono_ms;
@@ -39,46 +39,50 @@ struct member_firing {
     int64_t uncovered_mono_ms, unnamed_mono_ms;
 };
 
-/* Updates the member's firing for a row, before the row replaces its state. `known` is false for a
- * new member. `opens` is true if the row reports that the alert has begun to fire. */
-void episodes_apply(const struct global *g, struct member *m, const struct member_state *row,
+/* Updates the report's firing for a row, before the row replaces its state. `known` is false for a
+ * new report. `opens` is true if the row reports that the alert has begun to fire. */
+void episodes_apply(const struct global *g, struct report *report, const struct report_state *row,
                     bool known, bool opens);
-/* Makes the member's last episode the first of a new firing. */
-void episodes_begin_firing(struct member *m);
+/* Makes the report's last episode the first of a new firing. */
+void episodes_begin_firing(struct report *report);
 /* M1: the resolved notification was due in gap number `gap` of the incident. If any edge of the
- * group saw the alert resolve before that gap, the member's last episode begins a new firing. */
-void episodes_follow_end(const struct global *g, struct member *m, unsigned gap);
-/* Returns when the episode of a resolved row of m's alert began and ended. */
-struct time_span episode_of_row(const struct global *g, const struct member *m,
-                                const struct member_state *row);
-/* Returns the last episode of a member that is resolved or released. */
-struct time_span member_ended_episode(const struct global *g, const struct member *m);
+ * group saw the alert resolve before that gap, the report's last episode begins a new firing. */
+void episodes_follow_end(const struct global *g, struct report *report, unsigned gap);
+/* Returns when the episode of a resolved row of the report's alert began and ended. */
+struct time_span episode_of_row(const struct global *g, const struct report *report,
+                                const struct report_state *row);
+/* Returns the last episode of a report that is resolved or released. */
+struct time_span report_ended_episode(const struct global *g, const struct report *report);
 
-/* Iterates over the reports of m's alert from the other streams of its edge group. Pass NULL as
- * `after` to start. */
-struct member *member_next_peer(const struct member *m, const struct member *after);
-/* Returns whether another edge has seen the end of the episode that `m` reports as firing. */
-bool member_is_contradicted(const struct member *m);
-/* Returns whether the firing of `m` continues the firing that another edge reports in `peer`. */
-bool member_continues_peer(const struct global *g, const struct member *m,
-                           const struct member *peer);
-/* Returns until when the member's resolve is in doubt, or LONG_AGO_MS if it is certain. */
-int64_t member_doubt_until_mono(const struct global *g, const struct member *m);
-/* Returns the length of the gap from the resolve at `ends_wall_ms` to the member's last episode.
+/* Iterates over the reports of the report's alert from the other streams of its edge group. Pass
+ * NULL as `after` to start. */
+struct report *report_next_peer(const struct report *report, const struct report *after);
+/* Returns whether another edge has seen the end of the episode that `report` reports as firing. */
+bool report_is_contradicted(const struct report *report);
+/* Returns whether the firing of `report` continues the firing that another edge reports in `peer`.
+ */
+bool report_continues_peer(const struct global *g, const struct report *report,
+                           const struct report *peer);
+/* Returns until when the report's resolve is in doubt, or LONG_AGO_MS if it is certain. */
+int64_t report_doubt_until_mono(const struct global *g, const struct report *report);
+/* Returns the length of the gap from the resolve at `ends_wall_ms` to the report's last episode.
  * Each node measures a slightly different length, so the sender's times count if they confirm
  * `measured_ms`. All nodes then judge a gap of exactly one evaluation interval alike (M7). */
-int64_t member_gap_ms(const struct member *m, int64_t ends_wall_ms, int64_t measured_ms);
-/* Returns how long the report of the member's last episode took to arrive. */
-int64_t member_backlog_ms(const struct member *m);
+int64_t report_gap_ms(const struct report *report, int64_t ends_wall_ms, int64_t measured_ms);
+/* Returns how long the report of the report's last episode took to arrive. */
+int64_t report_backlog_ms(const struct report *report);
 
-struct firing member_firing(const struct member *m);
-/* Returns whether the set has the member's firing, as any edge of its group reports it. */
-bool member_is_in_set(const struct global *g, const struct member *m, const struct firing_set *s);
-/* Returns whether the set has the member's last episode. */
-bool member_episode_is_in_set(const struct member *m, const struct firing_set *s);
+struct firing report_firing(const struct report *report);
+/* Returns whether the set has the report's firing, as any edge of its group reports it. */
+bool report_is_in_set(const struct global *g, const struct report *report,
+                      const struct firing_set *s);
+/* Returns whether the set has the report's last episode. */
+bool report_episode_is_in_set(const struct report *report, const struct firing_set *s);
 
 /* Converts a stored or replicated time of a past event to the monotonic clock. */
 int64_t past_wall_to_mono(const struct global *g, int64_t wall_ms);
-/* Write and read the firing as fields of the member's database row. */
-void member_firing_write(struct json_writer *w, const struct global *g, const struct member *m);
-void member_firing_restore(const struct global *g, struct member *m, const struct json_view *o);
+/* Write and read the firing as fields of the report's database row. */
+void report_firing_write(struct json_writer *w, const struct global *g,
+                         const struct report *report);
+void report_firing_restore(const struct global *g, struct report *report,
+                           const struct json_view *o);

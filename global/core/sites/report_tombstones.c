@@ -7,12 +7,12 @@
 
 #define PURGE_BATCH 1000
 
-bool report_is_tombstone(const struct global *g, const struct member *m)
+bool report_is_tombstone(const struct global *g, const struct report *report)
 {
     int64_t changed_ms = 0;
     bool is_overridden = false;
 
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
         is_overridden |= same->s.firing && !same->holds_open;
         changed_ms = max_i64(changed_ms, same->changed_wall_ms);
     }
@@ -23,13 +23,14 @@ void report_tombstones_purge(struct global *g, struct out *out)
 {
     size_t done = 0;
 
-    for (struct member *m = member_first(g), *next; m != NULL && done < PURGE_BATCH; m = next) {
-        next = member_next(m);
-        if (m->incident != NULL || m->holds_open)
+    for (struct report *report = report_first(g), *next; report != NULL && done < PURGE_BATCH;
+         report = next) {
+        next = report_next(report);
+        if (report->incident != NULL || report->holds_open)
             continue;
-        if (node_now(g).wall_ms - m->changed_wall_ms > node_config(g)->retention_ms &&
-            !report_is_tombstone(g, m)) {
-            member_delete(g, m, out);
+        if (node_now(g).wall_ms - report->changed_wall_ms > node_config(g)->retention_ms &&
+            !report_is_tombstone(g, report)) {
+            report_delete(g, report, out);
             done++;
         }
     }

@@ -6,9 +6,9 @@
 #include "common/base/base.h"
 
 struct global;
-struct member;
+struct report;
 struct out;
 
-bool report_is_tombstone(const struct global *g, const struct member *m);
-/* Deletes the members that have outlived their incident and are not tombstones anymore. */
+bool report_is_tombstone(const struct global *g, const struct report *report);
+/* Deletes the reports that have outlived their incident and are not tombstones anymore. */
 void report_tombstones_purge(struct global *g, struct out *out);

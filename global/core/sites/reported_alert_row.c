@@ -22,7 +22,7 @@ static bool label_is_essential(struct str name)
            str_eq_c(name, "service");
 }
 
-static struct str cut(struct arena *a, struct str s, size_t max, struct member_row_limits *limits)
+static struct str cut(struct arena *a, struct str s, size_t max, struct report_row_limits *limits)
 {
     size_t ellipsis_n = sizeof(ELLIPSIS) - 1, n;
 
@@ -42,7 +42,7 @@ struct text_limits {
 /* Sorts the labels and limits them to `n_max` pairs and `bytes_max` bytes. If there are too many,
  * keeps the essential labels and then the first of the others by name. */
 static struct labels limit_labels(struct arena *a, struct label *v, size_t n,
-                                  struct text_limits max, struct member_row_limits *limits)
+                                  struct text_limits max, struct report_row_limits *limits)
 {
     size_t room = max.bytes_max, others, kept = 0;
 
@@ -70,7 +70,7 @@ static struct labels limit_labels(struct arena *a, struct label *v, size_t n,
 }
 
 static int read_labels(const struct json_view *o, const char *key, struct arena *a,
-                       struct text_limits max, struct member_row_limits *limits, struct labels *ret,
+                       struct text_limits max, struct report_row_limits *limits, struct labels *ret,
                        struct err *err)
 {
     const struct json_view *map = NULL;
@@ -84,7 +84,7 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
         if (it->kind != JSON_STRING)
             return err_set(err, -EINVAL, "%s: must be an object with string values", key);
         v[n++] =
-            (struct label){.name = cut(a, it->key, MEMBER_NAME_MAX, limits), .value = it->text};
+            (struct label){.name = cut(a, it->key, REPORT_NAME_MAX, limits), .value = it->text};
     }
     *ret = limit_labels(a, v, n, max, limits);
     return 0;
@@ -92,7 +92,7 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
 
 /* Sets the `site` label to the site in the edge's certificate, overriding any value in the row. */
 static struct labels with_site(struct arena *a, struct labels l, struct str site,
-                               struct member_row_limits *limits)
+                               struct report_row_limits *limits)
 {
     struct str reported = labels_get(l, STR(SITE_LABEL));
 
@@ -113,16 +113,16 @@ static int read_state(const struct json_view *o, bool *ret_firing, struct err *e
     return 0;
 }
 
-int member_row_read(const struct json_view *o, struct str site, struct arena *arena,
-                    struct member_state *ret, struct member_row_limits *limits, struct err *err)
+int report_row_read(const struct json_view *o, struct str site, struct arena *arena,
+                    struct report_state *ret, struct report_row_limits *limits, struct err *err)
 {
-    static const struct text_limits label_limits = {.n_max = MEMBER_LABELS_MAX,
-                                                    .value_max = MEMBER_LABEL_MAX,
+    static const struct text_limits label_limits = {.n_max = REPORT_LABELS_MAX,
+                                                    .value_max = REPORT_LABEL_MAX,
                                                     .bytes_max = LABELS_BYTES_MAX},
-                                    annotation_limits = {.n_max = MEMBER_LABELS_MAX,
-                                                         .value_max = MEMBER_ANNOTATION_MAX,
+                                    annotation_limits = {.n_max = REPORT_LABELS_MAX,
+                                                         .value_max = REPORT_ANNOTATION_MAX,
                                                          .bytes_max = ANNOTATIONS_BYTES_MAX};
-    struct member_state s = {.age_ms = -1, .resolved_age_ms = -1, .gap_ms = -1};
+    struct report_state s = {.age_ms = -1, .resolved_age_ms = -1, .gap_ms = -1};
 
     if (read_state(o, &s.firing, err) < 0 ||
         JSON_GET(o, err, INTO("seq", &s.seq), INTO("episode", &s.episode),
@@ -144,14 +144,14 @@ int member_row_read(const struct json_view *o, struct str site, struct arena *ar
     s.resolved_age_ms = min_i64(s.resolved_age_ms, STANDBY_TIMEOUT_MAX_MS);
     s.gap_ms = min_i64(s.gap_ms, STANDBY_TIMEOUT_MAX_MS);
     s.labels = with_site(arena, s.labels, site, limits);
-    s.reason = cut(arena, s.reason, MEMBER_REASON_MAX, limits);
-    s.suppressed = cut(arena, s.suppressed, MEMBER_REASON_MAX, limits);
-    s.generator_url = cut(arena, s.generator_url, MEMBER_URL_MAX, limits);
+    s.reason = cut(arena, s.reason, REPORT_REASON_MAX, limits);
+    s.suppressed = cut(arena, s.suppressed, REPORT_REASON_MAX, limits);
+    s.generator_url = cut(arena, s.generator_url, REPORT_URL_MAX, limits);
     *ret = s;
     return 0;
 }
 
-void member_row_write(struct json_writer *w, const struct member_state *s)
+void report_row_write(struct json_writer *w, const struct report_state *s)
 {
     JSON_PUT(w, KV("seq", s->seq), KV("episode", s->episode),
              KV("state", s->firing ? STR("firing") : STR("resolved")), KV("reason", s->reason),

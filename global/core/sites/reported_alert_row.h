@@ -1,5 +1,5 @@
-/* Reads and writes a member's state as JSON. The format is used for the rows of a batch and, with a
- * few more fields, for MEMBER rows in the database.
+/* Reads and writes a report's state as JSON. The format is used for the rows of a batch and, with a
+ * few more fields, for REPORT rows in the database.
  *
  * Reading truncates strings to the limits in reported_alerts.h and marks each truncation with "…".
  * It also drops excess labels and annotations. Oversized rows are not rejected, because an edge
@@ -9,17 +9,17 @@
 #include "common/base/json/json.h"
 #include "common/base/json/json_arena_tree.h"
 
-struct member_state;
+struct report_state;
 
-struct member_row_limits {
+struct report_row_limits {
     uint64_t truncated;        /* Number of strings that were truncated or dropped. */
     uint64_t site_overwritten; /* Number of rows whose `site` label named a different site. */
 };
 
 /* Parses a row into *ret and sets its `site` label to `site`. The strings are in `arena`. Returns
  * -EINVAL if a field has the wrong type, or if state, episode or seq is missing. */
-MUST_CHECK int member_row_read(const struct json_view *o, struct str site, struct arena *arena,
-                               struct member_state *ret, struct member_row_limits *limits,
+MUST_CHECK int report_row_read(const struct json_view *o, struct str site, struct arena *arena,
+                               struct report_state *ret, struct report_row_limits *limits,
                                struct err *err);
 /* Writes the state's fields into a JSON object that is already open. */
-void member_row_write(struct json_writer *w, const struct member_state *s);
+void report_row_write(struct json_writer *w, const struct report_state *s);

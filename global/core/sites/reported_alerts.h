@@ -1,12 +1,12 @@
-/* Owns the table of members. A member is the latest state of one alert as one stream reports it,
+/* Owns the table of reports. A report is the latest state of one alert as one stream reports it,
  * and is identified by (site, fingerprint, stream). Only that stream writes it. Updates are ordered
  * by (epoch, seq), so replayed and reordered rows have no effect.
  *
- * A firing member holds its incident open unless it is released, which stale_reports.h decides.
+ * A firing report holds its incident open unless it is released, which stale_reports.h decides.
  *
- * Resolved members are kept until the incident code deletes them together with their incident, or
- * earlier if their own retention ends or the table fills up. Resolved members without an incident
- * are kept for MEMBER_ORPHAN_MS. */
+ * Resolved reports are kept until the incident code deletes them together with their incident, or
+ * earlier if their own retention ends or the table fills up. Resolved reports without an incident
+ * are kept for REPORT_ORPHAN_MS. */
 #pragma once
 
 #include "common/base/map.h"
@@ -16,22 +16,22 @@
 #include "global/core/sites/episodes.h"
 #include "global/core/sites/stream_site_tables.h"
 
-#define MEMBER_LABELS_MAX 64
-#define MEMBER_NAME_MAX 128     /* Maximum bytes in the name of a label or annotation. */
-#define MEMBER_LABEL_MAX KIB(1) /* Maximum bytes in a label value. */
-#define MEMBER_ANNOTATION_MAX KIB(4)
-#define MEMBER_REASON_MAX 128 /* Maximum bytes in `reason` and in `suppressed`. */
-#define MEMBER_URL_MAX KIB(2)
-#define MEMBER_ORPHAN_MS MS_PER_H
+#define REPORT_LABELS_MAX 64
+#define REPORT_NAME_MAX 128     /* Maximum bytes in the name of a label or annotation. */
+#define REPORT_LABEL_MAX KIB(1) /* Maximum bytes in a label value. */
+#define REPORT_ANNOTATION_MAX KIB(4)
+#define REPORT_REASON_MAX 128 /* Maximum bytes in `reason` and in `suppressed`. */
+#define REPORT_URL_MAX KIB(2)
+#define REPORT_ORPHAN_MS MS_PER_H
 /* Within this time, an edge expires any alert that no sender repeats. */
-#define MEMBER_CATCH_UP_MS (6 * MS_PER_MIN)
+#define REPORT_CATCH_UP_MS (6 * MS_PER_MIN)
 
 struct global;
 struct incident;
-struct members;
+struct report_table;
 
-/* The contents of a row. When the state is part of a member, the strings are in its `texts`. */
-struct member_state {
+/* The contents of a row. When the state is part of a report, the strings are in its `texts`. */
+struct report_state {
     uint64_t epoch, seq, episode;
     struct str suppressed; /* Cause of the suppression, or "" if the alert is not suppressed. */
     struct str reason;
@@ -48,7 +48,7 @@ struct member_state {
     bool is_copy;  /* The edge has received the alert from a peer, not from its sender. */
     bool in_doubt; /* The resolve is in doubt (rule M1). */
 
-    /* The following members are valid only while the row is being applied. The edge has measured
+    /* The following reports are valid only while the row is being applied. The edge has measured
      * the times, and each is -1 if the row lacks it. See docs/formats/federation.md. */
     int64_t age_ms, resolved_age_ms, gap_ms;
     uint64_t first_episode;
@@ -65,7 +65,7 @@ struct page_wait {
     int64_t waited_ms, allowed_ms;
 };
 
-/* What a suppression means for a member's incident (M9). The values are stored. */
+/* What a suppression means for a report's incident (M9). The values are stored. */
 enum standing {
     STANDING_UNSUPPRESSED, /* This includes an alert that waits for group_wait. */
     STANDING_SUPPRESSED,   /* The incident has been about the alert, whose run is paused. */
@@ -75,20 +75,20 @@ enum standing {
     STANDINGS
 };
 
-/* It belongs to incident/standing.c. A resolved member keeps its last values. */
-struct member_suppression {
+/* It belongs to incident/standing.c. A resolved report keeps its last values. */
+struct report_suppression {
     enum standing standing;
-    bool spans_gap;        /* The incident has been resolved during the member's last episode. */
+    bool spans_gap;        /* The incident has been resolved during the report's last episode. */
     int64_t ended_wall_ms; /* When the last suppression ended, or 0. */
 };
 
-struct member {
-    struct stream *stream; /* Determines the member's site. */
+struct report {
+    struct stream *stream; /* Determines the report's site. */
     uint64_t fp;
-    struct member_state s;
-    struct member_texts *texts;
-    struct member_firing firing;
-    struct member_suppression suppression;
+    struct report_state s;
+    struct report_texts *texts;
+    struct report_firing firing;
+    struct report_suppression suppression;
     struct page_wait page_wait;
     /* When this firing ended according to another edge or global node, or 0. It is not stored. */
     int64_t ended_elsewhere_wall_ms;
@@ -100,9 +100,9 @@ struct member {
     /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
     bool doubted;
     bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
-    bool holds_open;      /* The member is firing, and is not released. */
+    bool holds_open;      /* The report is firing, and is not released. */
     bool was_audible;     /* The alert was firing and not suppressed at its last change. */
-    /* Value of the node's change counter at the member's last change. Orders changes without
+    /* Value of the node's change counter at the report's last change. Orders changes without
      * relying on a clock. */
     uint64_t changed_order;
     int64_t changed_wall_ms; /* Time of the last change, for display. */
@@ -110,7 +110,7 @@ struct member {
     int64_t opened_mono_ms;
     int64_t stopped_mono_ms; /* When the alert stopped firing without being suppressed, or 0. */
 
-    struct incident *incident; /* The member's incident, or NULL. Set by the incident code. */
+    struct incident *incident; /* The report's incident, or NULL. Set by the incident code. */
     const char *incident_id; /* Borrowed from `incident`, and valid only while `incident` is set. */
     bool silenced;           /* A global silence matches the alert. See silences/silences.h. */
     /* The edge reports a silence that is presumably its copy of the matching global silence. */
@@ -118,137 +118,138 @@ struct member {
     /* The edge reports its copy of a global silence, but the incident was reassigned, so the copy
      * may be for the wrong team. */
     bool ignores_copy;
-    struct episode_id joined; /* The episode with which the member first joined its incident. */
+    struct episode_id joined; /* The episode with which the report first joined its incident. */
     struct firing_answers answers; /* How the groups of the incident's acks count it. */
     bool covered;                  /* An ack of the incident covers this alert. */
-    bool new_alerts;               /* The member is counted in its incident's new_alerts.n. */
-    /* The member was carried over from the previous incident, and another edge had already reported
-     * its alert as resolved. Only the member's own edge has not reported that yet. */
+    bool new_alerts;               /* The report is counted in its incident's new_alerts.n. */
+    /* The report was carried over from the previous incident, and another edge had already reported
+     * its alert as resolved. Only the report's own edge has not reported that yet. */
     bool carried_over;
     /* The number of the incident's gaps when the alert last stopped firing. */
     unsigned gaps;
     /* The times of the previous firing if it was resolved explicitly, or 0. They are not stored. */
     int64_t previous_starts_wall_ms, previous_ends_wall_ms;
-    TAILQ_ENTRY(member) incident_link; /* Managed by the incident code. */
+    TAILQ_ENTRY(report) incident_link; /* Managed by the incident code. */
     /* Incident id read from the database, or NULL. Only set until incident_start has run. */
     char *restored_incident;
 
-    TAILQ_ENTRY(member) stream_link;
-    TAILQ_ENTRY(member) orphan_link;
-    int64_t orphan_mono_ms; /* When the member entered the orphan list, or -1 if it is not in it. */
-    TAILQ_ENTRY(member) ended_link;
-    TAILQ_ENTRY(member) link; /* Entry in the list of all members. */
-    /* Links the member into its incident's `holding` list while `held` is set. Managed by the
+    TAILQ_ENTRY(report) stream_link;
+    TAILQ_ENTRY(report) orphan_link;
+    int64_t orphan_mono_ms; /* When the report entered the orphan list, or -1 if it is not in it. */
+    TAILQ_ENTRY(report) ended_link;
+    TAILQ_ENTRY(report) link; /* Entry in the list of all reports. */
+    /* Links the report into its incident's `holding` list while `held` is set. Managed by the
      * incident code. */
-    TAILQ_ENTRY(member) holding_link;
+    TAILQ_ENTRY(report) holding_link;
     bool held;
-    bool ended; /* The member is in the list of resolved members, through `ended_link`. */
+    bool ended; /* The report is in the list of resolved reports, through `ended_link`. */
     bool counts_as_returned; /* `episode_hash` is part of the incident's `returned_hash`. */
-    uint64_t episode_hash;   /* The member's part of its incident's `holding_hash`. */
+    uint64_t episode_hash;   /* The report's part of its incident's `holding_hash`. */
 };
 
-/* An iterator over all members that can be resumed in a later engine step. It stays valid if its
- * next member is deleted. */
-struct member_cursor {
-    struct member *next;
-    TAILQ_ENTRY(member_cursor) link;
+/* An iterator over all reports that can be resumed in a later engine step. It stays valid if its
+ * next report is deleted. */
+struct report_cursor {
+    struct report *next;
+    TAILQ_ENTRY(report_cursor) link;
 };
 
-struct members *members_new(void);
-void members_free(struct global *g);
+struct report_table *report_table_new(void);
+void report_table_free(struct global *g);
 
-struct member *member_find(const struct stream *s, uint64_t fp);
-/* Iterates over the reports of m's alert from all streams of its site, including `m` itself, in the
- * order of the streams. Pass NULL as `after` to start. */
-struct member *member_next_report(const struct member *m, const struct member *after);
-/* Iterates over all members in the order in which they were created. */
-struct member *member_first(const struct global *g);
-struct member *member_next(const struct member *m);
-/* Registers the cursor and positions it at the first member. */
-void member_cursor_init(struct global *g, struct member_cursor *c);
-void member_cursor_clear(struct global *g, struct member_cursor *c);
-size_t member_count(const struct global *g);
-/* Returns a number that increases whenever a row is applied or members_note_change is called. */
-uint64_t members_version(const struct global *g);
-void members_note_change(struct global *g);
-/* Returns the first member in the eviction queue, which holds the resolved members, or NULL. */
-struct member *member_first_resolved(const struct global *g);
-/* Moves a resolved member to the end of the eviction queue. */
-void member_requeue_resolved(struct global *g, struct member *m);
+struct report *report_find(const struct stream *s, uint64_t fp);
+/* Iterates over the reports of the report's alert from all streams of its site, including `report`
+ * itself, in the order of the streams. Pass NULL as `after` to start. */
+struct report *report_next_of_alert(const struct report *report, const struct report *after);
+/* Iterates over all reports in the order in which they were created. */
+struct report *report_first(const struct global *g);
+struct report *report_next(const struct report *report);
+/* Registers the cursor and positions it at the first report. */
+void report_cursor_init(struct global *g, struct report_cursor *c);
+void report_cursor_clear(struct global *g, struct report_cursor *c);
+size_t report_count(const struct global *g);
+/* Returns a number that increases whenever a row is applied or reports_note_change is called. */
+uint64_t reports_version(const struct global *g);
+void reports_note_change(struct global *g);
+/* Returns the first report in the eviction queue, which holds the resolved reports, or NULL. */
+struct report *report_first_resolved(const struct global *g);
+/* Moves a resolved report to the end of the eviction queue. */
+void report_requeue_resolved(struct global *g, struct report *report);
 
-/* Copies a row into its member, notifies the incident code and stores the member. Returns false and
- * leaves the member unchanged if the row is not newer. The caller must have checked the limits. */
-bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
+/* Copies a row into its report, notifies the incident code and stores the report. Returns false and
+ * leaves the report unchanged if the row is not newer. The caller must have checked the limits. */
+bool report_apply(struct global *g, struct stream *s, uint64_t fp, const struct report_state *row,
                   struct out *out);
 
 /* Returns whether this node has received every row that the stream's edge had written at its last
  * heartbeat. */
 bool stream_is_fully_received(const struct stream *s);
-/* Returns a member of a live stream of the same site that reports m's alert as resolved at or after
- * m's start time, or NULL. Ignores the reason `timeout`, because an alert that timed out at one
- * edge may still be firing at the others. */
-const struct member *member_resolved_elsewhere(const struct member *m);
-/* Returns whether an earlier stream of the same site also holds m's alert open, so that lists can
- * show each alert once per site. If `of` is not NULL, only members of that incident count. */
-bool member_is_duplicate(const struct member *m, const struct incident *of);
-/* Returns whether any edge of the site reports m's alert as firing. In that case the resolved
- * member m is still needed, because it may release the firing member. */
-bool member_is_firing_elsewhere(const struct member *m);
-/* Returns whether the member is firing and its stream is silent. */
-bool member_stale(const struct member *m);
+/* Returns a report of a live stream of the same site that reports the report's alert as resolved at
+ * or after the report's start time, or NULL. Ignores the reason `timeout`, because an alert that
+ * timed out at one edge may still be firing at the others. */
+const struct report *report_resolved_elsewhere(const struct report *report);
+/* Returns whether an earlier stream of the same site also holds the report's alert open, so that
+ * lists can show each alert once per site. If `of` is not NULL, only reports of that incident
+ * count. */
+bool report_is_duplicate(const struct report *report, const struct incident *of);
+/* Returns whether any edge of the site reports the report's alert as firing. In that case the
+ * resolved report m is still needed, because it may release the firing report. */
+bool report_is_firing_elsewhere(const struct report *report);
+/* Returns whether the report is firing and its stream is silent. */
+bool report_stale(const struct report *report);
 /* Returns the alert's start time, or the time at which its edge first saw it if the start time is
  * in the future. */
-int64_t member_start_wall_ms(const struct member *m);
+int64_t report_start_wall_ms(const struct report *report);
 /* Returns whether the alert comes from a sender that posts each event once (edge/core/senders). */
-bool member_is_from_sender(const struct member *m);
+bool report_is_from_sender(const struct report *report);
 /* Returns whether the alert is suppressed by its edge or by a global silence, in which case it does
  * not page. */
-static inline bool member_suppressed(const struct member *m)
+static inline bool report_suppressed(const struct report *report)
 {
-    return m->silenced || (m->edge_suppressed && !m->ignores_copy);
+    return report->silenced || (report->edge_suppressed && !report->ignores_copy);
 }
 
-/* Returns whether pages and answers leave the alert out (M9). Unlike member_suppressed, it is false
+/* Returns whether pages and answers leave the alert out (M9). Unlike report_suppressed, it is false
  * during group_wait, and keeps its value after the alert has resolved. */
-static inline bool member_is_left_out(const struct member *m)
+static inline bool report_is_left_out(const struct report *report)
 {
-    return m->suppression.standing != STANDING_UNSUPPRESSED;
+    return report->suppression.standing != STANDING_UNSUPPRESSED;
 }
 
-static inline bool member_is_bystander(const struct member *m)
+static inline bool report_is_bystander(const struct report *report)
 {
-    return m->suppression.standing == STANDING_BYSTANDER;
+    return report->suppression.standing == STANDING_BYSTANDER;
 }
 
 /* Returns the cause of the suppression that the edge has reported, or "" if it has ended. */
-static inline struct str member_edge_cause(const struct member *m)
+static inline struct str report_edge_cause(const struct report *report)
 {
-    return member_suppressed(m) ? m->s.suppressed : STR_EMPTY;
+    return report_suppressed(report) ? report->s.suppressed : STR_EMPTY;
 }
 
-static inline void member_set_silenced(struct member *m, bool silenced)
+static inline void report_set_silenced(struct report *report, bool silenced)
 {
-    m->silenced = silenced;
-    m->silenced_by_copy =
-        (silenced || m->silenced_by_copy) && str_starts(m->s.suppressed, STR("silence:"));
+    report->silenced = silenced;
+    report->silenced_by_copy =
+        (silenced || report->silenced_by_copy) && str_starts(report->s.suppressed, STR("silence:"));
 }
 
-/* Returns the member's `site` label. The string is borrowed from the member. */
-struct str member_site(const struct member *m);
+/* Returns the report's `site` label. The string is borrowed from the report. */
+struct str report_site(const struct report *report);
 
-/* Stores the member. Call it after changing m->incident outside an event handler. */
-void member_put(const struct global *g, struct member *m, struct out *out);
-/* Frees a resolved member and deletes its row. The incident code calls this when it purges
- * members. */
-void member_delete(struct global *g, struct member *m, struct out *out);
-/* Moves a firing member to another stream of its site, which must not have a member for the alert.
- * The member's epoch becomes 0, so any row from the new stream replaces it. */
-void member_move(struct global *g, struct member *m, struct stream *to, struct out *out);
+/* Stores the report. Call it after changing m->incident outside an event handler. */
+void report_put(const struct global *g, struct report *report, struct out *out);
+/* Frees a resolved report and deletes its row. The incident code calls this when it purges
+ * reports. */
+void report_delete(struct global *g, struct report *report, struct out *out);
+/* Moves a firing report to another stream of its site, which must not have a report for the alert.
+ * The report's epoch becomes 0, so any row from the new stream replaces it. */
+void report_move(struct global *g, struct report *report, struct stream *to, struct out *out);
 
-bool member_restore(struct global *g, const struct row_op *row, struct arena *a);
-void members_start(struct global *g);
+bool report_restore(struct global *g, const struct row_op *row, struct arena *a);
+void report_table_start(struct global *g);
 
-void members_on_heard(struct global *g, struct stream *s, bool was_silent, struct out *out);
-void members_on_silent_stream(struct global *g, struct stream *s, struct out *out);
-/* Deletes expired orphan members. Returns the next wake-up time. */
-int64_t members_tick(struct global *g, struct out *out);
+void reports_on_heard(struct global *g, struct stream *s, bool was_silent, struct out *out);
+void reports_on_silent_stream(struct global *g, struct stream *s, struct out *out);
+/* Deletes expired orphan reports. Returns the next wake-up time. */
+int64_t report_table_tick(struct global *g, struct out *out);

@@ -152,7 +152,7 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
     OUT_LOG(out, silent ? LOG_WARN : LOG_INFO, "sites",
             silent ? "site is unreachable" : "site is reachable again", KV("site", site->name));
     if (silent)
-        members_review_site(g, site, out);
+        reports_review_site(g, site, out);
     node_events(g)->on_contact_change(g);
 }
 
@@ -212,7 +212,7 @@ static void record_contact(struct global *g, struct stream *s, int64_t mono_ms, 
     }
     if (site->silent)
         site_changed(g, site, false, out);
-    members_on_heard(g, s, was_silent, out);
+    reports_on_heard(g, s, was_silent, out);
     if (returns) {
         s->catch_up_until_mono_ms = node_now(g).mono_ms + REJOIN_MS;
         reports_review_stream(g, s, out);
@@ -274,7 +274,7 @@ static void on_contact_timer(struct global *g, struct stream *s, struct out *out
     }
     heap_remove(&node_modules(g)->streams->contact, &s->contact_timer);
     s->contact = CONTACT_LOST;
-    members_review_site(g, s->site, out);
+    reports_review_site(g, s->site, out);
     node_events(g)->on_contact_change(g);
 }
 
@@ -295,7 +295,7 @@ void sites_tick(struct global *g, struct out *out)
             s->silence_order = ++node_modules(g)->streams->silences;
             stream_put(s, out);
         }
-        members_on_silent_stream(g, s, out);
+        reports_on_silent_stream(g, s, out);
         if (!s->site->silent && !site_has_live_stream(s->site))
             site_changed(g, s->site, true, out);
     }

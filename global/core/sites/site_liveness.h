@@ -11,7 +11,7 @@ struct site;
 struct stream;
 
 /* Records a request from the stream. Marks the stream and its site as live, and clears the
- * `doubted` flag of the stream's members. */
+ * `doubted` flag of the stream's reports. */
 void site_heard(struct global *g, struct stream *s, struct out *out);
 /* Works like site_heard for a request that a peer received at `mono_ms` (M7). Returns false, and
  * changes nothing, if the request is too old to show that the edge is connected. */
@@ -48,7 +48,7 @@ bool site_connected(const struct global *g, const struct site *site);
 int64_t disconnected_after_ms(const struct global *g);
 /* Finds out within a few seconds whether the stream is still connected. */
 void stream_probe(struct global *g, struct stream *s);
-/* Reviews the members of a disconnected stream again, at `mono_ms` at the latest. */
+/* Reviews the reports of a disconnected stream again, at `mono_ms` at the latest. */
 void stream_review_by(struct global *g, struct stream *s, int64_t mono_ms);
 /* Returns whether the stream's edge has been in contact more recently with another database. */
 bool stream_is_replaced(const struct stream *of);

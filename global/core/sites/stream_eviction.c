@@ -44,14 +44,14 @@ static struct stream *find_eviction_candidate(const struct global *g, const stru
     return oldest;
 }
 
-/* Returns another stream's member for the same alert and incident as m, or NULL. Prefers a member
+/* Returns another stream's report for the same alert and incident as m, or NULL. Prefers a report
  * that holds the incident open. */
-static const struct member *find_same_alert(const struct member *m)
+static const struct report *find_same_alert(const struct report *report)
 {
-    const struct member *found = NULL;
+    const struct report *found = NULL;
 
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        if (same == m || same->incident != m->incident)
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        if (same == report || same->incident != report->incident)
             continue;
         if (same->holds_open)
             return same;
@@ -61,18 +61,19 @@ static const struct member *find_same_alert(const struct member *m)
 }
 
 /* Returns the stream that takes over an alert that only m reports as firing. Prefers a stream that
- * does not know the alert, and then a stream that resolved it before m's stream was last active.
- * Returns NULL if all other streams have resolved the alert since then. */
-static struct stream *find_successor(const struct member *m)
+ * does not know the alert, and then a stream that resolved it before the report's stream was last
+ * active. Returns NULL if all other streams have resolved the alert since then. */
+static struct stream *find_successor(const struct report *report)
 {
     struct stream *s, *successor = NULL;
     int best = 0;
 
-    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
-        const struct member *own = member_find(s, m->fp);
-        int rank = 1 + s->silent + 2 * stream_same_edge(s, m->stream) + 4 * (own == NULL);
+    TAILQ_FOREACH (s, &report->stream->site->streams, site_link) {
+        const struct report *own = report_find(s, report->fp);
+        int rank = 1 + s->silent + 2 * stream_same_edge(s, report->stream) + 4 * (own == NULL);
 
-        if (s != m->stream && rank > best && (own == NULL || (!own->s.firing && !m->doubted))) {
+        if (s != report->stream && rank > best &&
+            (own == NULL || (!own->s.firing && !report->doubted))) {
             best = rank;
             successor = s;
         }
@@ -80,36 +81,36 @@ static struct stream *find_successor(const struct member *m)
     return successor;
 }
 
-static void transfer_member(struct global *g, struct member *m, struct out *out)
+static void transfer_report(struct global *g, struct report *report, struct out *out)
 {
-    const struct member *same = find_same_alert(m);
-    bool only_holder = m->holds_open && (same == NULL || !same->holds_open);
-    struct stream *successor = only_holder ? find_successor(m) : NULL;
+    const struct report *same = find_same_alert(report);
+    bool only_holder = report->holds_open && (same == NULL || !same->holds_open);
+    struct stream *successor = only_holder ? find_successor(report) : NULL;
 
     if (successor != NULL) {
-        struct member *old = member_find(successor, m->fp);
+        struct report *old = report_find(successor, report->fp);
 
         if (old != NULL)
-            node_events(g)->drop_member(g, old, out);
-        node_events(g)->on_heir(g, m, successor, 0, m->s.episode);
-        member_move(g, m, successor, out);
+            node_events(g)->drop_report(g, old, out);
+        node_events(g)->on_heir(g, report, successor, 0, report->s.episode);
+        report_move(g, report, successor, out);
         return;
     }
     if (same != NULL)
-        node_events(g)->on_heir(g, m, same->stream, same->firing.first.epoch,
+        node_events(g)->on_heir(g, report, same->stream, same->firing.first.epoch,
                                 same->firing.first.episode);
-    m->holds_open = false;
+    report->holds_open = false;
     if (only_holder)
-        node_events(g)->on_member(g, m, MEMBER_RELEASED, out);
-    node_events(g)->drop_member(g, m, out);
+        node_events(g)->on_report(g, report, REPORT_RELEASED, out);
+    node_events(g)->drop_report(g, report, out);
 }
 
 void stream_retire(struct global *g, struct stream *s, struct out *out)
 {
-    struct member *m, *next;
+    struct report *report, *next;
 
-    TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next)
-        transfer_member(g, m, out);
+    TAILQ_FOREACH_SAFE (report, &s->reports, stream_link, next)
+        transfer_report(g, report, out);
     stream_delete(g, s, out);
 }
 
@@ -160,7 +161,7 @@ void streams_evict_superseded(struct global *g, struct out *out)
     struct stream *oldest = NULL;
 
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if (s->silent && !TAILQ_EMPTY(&s->members) &&
+        if (s->silent && !TAILQ_EMPTY(&s->reports) &&
             (oldest == NULL || evicts_before(s, oldest)) && has_settled_replacement(s))
             oldest = s;
     }

@@ -1,4 +1,4 @@
-/* Evicts streams when the table of streams or members is full. An edge that gets a new database at
+/* Evicts streams when the table of streams or reports is full. An edge that gets a new database at
  * every start leaves behind one stream each time, with the alerts that were firing then. Eviction
  * ensures that such leftovers do not cause requests to be rejected.
  *
@@ -19,7 +19,7 @@ struct stream;
  * full, or the site has STREAMS_LIVE_PER_SITE_MAX streams, and no stream can be evicted. A stream
  * is not evicted if it is in use or is the last stream of a site with firing alerts. */
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out);
-/* Evicts the longest-silent stream that still has members and whose node has come back with a new
+/* Evicts the longest-silent stream that still has reports and whose node has come back with a new
  * database and is settled. */
 void streams_evict_superseded(struct global *g, struct out *out);
 /* Deletes all streams of the site, which resolves the site's firing alerts. */

@@ -41,7 +41,7 @@ void streams_free(struct global *g)
     id_map_clear(&t->deleted);
     HASH_ITER (hh, t->by_uuid, s, s_next) {
         HASH_DEL(t->by_uuid, s);
-        id_map_clear(&s->members_by_fp);
+        id_map_clear(&s->reports_by_fp);
         free(s);
     }
     HASH_ITER (hh, t->sites, site, site_next_one) {
@@ -157,7 +157,7 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
     str_copy(s->group, sizeof(s->group), group);
     str_copy(s->node, sizeof(s->node), node);
     s->last_heard_mono_ms = -1;
-    TAILQ_INIT(&s->members);
+    TAILQ_INIT(&s->reports);
     HASH_ADD_KEYPTR(hh, node_modules(g)->streams->by_uuid, s->uuid, uuid.n, s);
     s->number = s->hh.prev != NULL ? ((const struct stream *)s->hh.prev)->number + 1 : 1;
     TAILQ_FOREACH (it, &site->streams, site_link) {
@@ -202,7 +202,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
 {
     struct streams *t = node_modules(g)->streams;
 
-    assert(TAILQ_EMPTY(&s->members));
+    assert(TAILQ_EMPTY(&s->reports));
     out_delete(out, GLOBAL_ROW_STREAM, str_from(s->uuid));
     if (s->uncommitted_n > 0)
         TAILQ_REMOVE(&t->dirty, s, dirty_link);
@@ -215,7 +215,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
     heap_remove(&t->duty, &s->duty);
     heap_remove(&t->poll, &s->poll);
     HASH_DEL(t->by_uuid, s);
-    id_map_clear(&s->members_by_fp);
+    id_map_clear(&s->reports_by_fp);
     free(s);
 }
 

@@ -193,9 +193,9 @@ struct stream {
      * these edges can first return this node's earlier mirrors. */
     int64_t hold_polls_until_mono_ms;
 
-    /* All members of this stream, firing or resolved, oldest first. */
-    TAILQ_HEAD(, member) members;
-    struct id_map members_by_fp;
+    /* All reports of this stream, firing or resolved, oldest first. */
+    TAILQ_HEAD(, report) reports;
+    struct id_map reports_by_fp;
     size_t firing_n, doubted_n;
     UT_hash_handle hh;
     uint64_t number; /* Increases in the order in which the streams were first used. */
@@ -272,7 +272,7 @@ void stream_put(struct stream *s, struct out *out);
 /* Sets what the edge has reported about standby, and returns whether that has changed. Ignores a
  * URL that is invalid or too long. */
 bool stream_set_standby(struct stream *s, bool has_steps, struct str url);
-/* Deletes a stream and its row. The stream must have no members. */
+/* Deletes a stream and its row. The stream must have no reports. */
 void stream_delete(struct global *g, struct stream *s, struct out *out);
 /* Deletes a site that has no streams, and its row. No other module may still refer to it. */
 void site_forget(struct global *g, struct site *site, struct out *out);

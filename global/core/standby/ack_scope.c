@@ -20,12 +20,12 @@
 
 /* The acknowledged alerts count, even if resolved. Without their full list, all firing ones do,
  * apart from bystanders. */
-static bool may_be_answered(const struct standby_report *d, const struct member *m,
+static bool may_be_answered(const struct standby_report *d, const struct report *report,
                             bool is_unlisted)
 {
-    if (standby_report_covers(d, m, true))
+    if (standby_report_covers(d, report, true))
         return true;
-    if (!m->holds_open || member_is_bystander(m))
+    if (!report->holds_open || report_is_bystander(report))
         return false;
     return is_unlisted || d->covered.n == 0 || d->covered.n >= STANDBY_ALERT_SET_MAX;
 }
@@ -35,22 +35,22 @@ static void count_teams(const struct global *g, const struct site *site,
                         const struct standby_report *unlisted)
 {
     const struct stream *s;
-    const struct member *m;
+    const struct report *report;
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
-        TAILQ_FOREACH (m, &s->members, stream_link) {
-            struct standby_report *d = standby_report_of(m);
+        TAILQ_FOREACH (report, &s->reports, stream_link) {
+            struct standby_report *d = standby_report_of(report);
             struct str team;
             uint64_t hash;
 
-            if (d == NULL || !may_be_answered(d, m, d == unlisted))
+            if (d == NULL || !may_be_answered(d, report, d == unlisted))
                 continue;
-            team = m->incident != NULL ? m->incident->team->name
-                                       : team_owner(node_config(g), m->s.labels)->name;
+            team = report->incident != NULL ? report->incident->team->name
+                                            : team_owner(node_config(g), report->s.labels)->name;
             hash = xxh64(team.p, team.n, 0);
             d->spans_teams =
-                d->teams_version == members_version(g) && (d->spans_teams || d->team_hash != hash);
-            d->teams_version = members_version(g);
+                d->teams_version == reports_version(g) && (d->spans_teams || d->team_hash != hash);
+            d->teams_version = reports_version(g);
             d->team_hash = hash;
         }
     }
@@ -92,12 +92,12 @@ static bool has_backlog(const struct stream *of)
     return is_connected;
 }
 
-static const char *objection(const struct global *g, const struct member *m,
+static const char *objection(const struct global *g, const struct report *report,
                              const struct standby_report *d, struct arena *a)
 {
     struct str user = login_owner(node_config(g), str_from(d->r.ack.by), a);
-    const struct team *team = m->incident->team;
-    const struct incident_action *request = actions_last_request(&m->incident->facts);
+    const struct team *team = report->incident->team;
+    const struct incident_action *request = actions_last_request(&report->incident->facts);
 
     /* An answer to a page from before a reassignment does not speak for the new holder. */
     if (request != NULL && (request->at_wall_ms > d->r.ack.at_wall_ms ||
@@ -108,31 +108,31 @@ static const char *objection(const struct global *g, const struct member *m,
         return "this user does not exist at the global tier";
     if (standby_user_is_member(g, team, user, a))
         return NULL;
-    d = standby_report_of(m); /* An earlier snooze has the teams of the whole report. */
-    if (d->teams_version != members_version(g))
-        count_teams(g, m->stream->site, NULL);
-    if (d->teams_version != members_version(g)) /* The listed firings have not arrived yet. */
-        count_teams(g, m->stream->site, d);
+    d = standby_report_of(report); /* An earlier snooze has the teams of the whole report. */
+    if (d->teams_version != reports_version(g))
+        count_teams(g, report->stream->site, NULL);
+    if (d->teams_version != reports_version(g)) /* The listed firings have not arrived yet. */
+        count_teams(g, report->stream->site, d);
     if (!d->spans_teams && d->team_hash == xxh64(team->name.p, team->name.n, 0))
         return NULL;
     return "the page had alerts of several teams, and no member of this team has acknowledged it";
 }
 
-bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
+bool standby_ack_awaits_backlog(const struct global *g, const struct report *report,
                                 const struct standby_report *d, struct arena *a)
 {
-    return d->covered.n > 1 && ack_find(m->incident, str_from(d->r.ack.id)) == NULL &&
-           has_backlog(m->stream) &&
-           !standby_user_is_member(g, m->incident->team,
+    return d->covered.n > 1 && ack_find(report->incident, str_from(d->r.ack.id)) == NULL &&
+           has_backlog(report->stream) &&
+           !standby_user_is_member(g, report->incident->team,
                                    login_owner(node_config(g), str_from(d->r.ack.by), a), a) &&
-           objection(g, m, d, a) == NULL;
+           objection(g, report, d, a) == NULL;
 }
 
-bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
-                         struct out *out)
+bool standby_ack_applies(struct global *g, const struct report *report,
+                         const struct standby_report *d, struct out *out)
 {
     struct str key = arena_fmt(out_arena(out), IGNORED_KEY "%s", d->r.ack.id);
-    const char *why = objection(g, m, d, out_arena(out));
+    const char *why = objection(g, report, d, out_arena(out));
     struct ack a;
 
     if (why == NULL)
@@ -140,11 +140,11 @@ bool standby_ack_applies(struct global *g, const struct member *m, const struct 
     /* The revoked entry makes the other nodes and the next standby period ignore it too. */
     a = ack_new(str_from(d->r.ack.id), str_from(d->r.ack.by), d->r.ack.at_wall_ms, STR_EMPTY);
     a.revoked = true;
-    (void)ack_record(g, m->incident, &a);
-    incident_add_entry_once(g, m->incident, out, "standby acknowledgement", str_from(d->r.ack.by),
-                            arena_fmt(out_arena(out), "the escalation continues because %s", why),
-                            key);
-    incident_changed(g, m->incident);
+    (void)ack_record(g, report->incident, &a);
+    incident_add_entry_once(
+        g, report->incident, out, "standby acknowledgement", str_from(d->r.ack.by),
+        arena_fmt(out_arena(out), "the escalation continues because %s", why), key);
+    incident_changed(g, report->incident);
     return false;
 }
 

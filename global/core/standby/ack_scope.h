@@ -7,19 +7,19 @@
 
 struct arena;
 struct global;
-struct member;
+struct report;
 struct out;
 struct standby_report;
 struct team;
 
 bool standby_user_is_member(const struct global *g, const struct team *team, struct str user,
                             struct arena *a);
-/* Returns whether the report's acknowledgement applies to the member's incident. If it does not,
+/* Returns whether the report's acknowledgement applies to the report's incident. If it does not,
  * the reason is added to the incident's timeline. */
-bool standby_ack_applies(struct global *g, const struct member *m, const struct standby_report *d,
-                         struct out *out);
+bool standby_ack_applies(struct global *g, const struct report *report,
+                         const struct standby_report *d, struct out *out);
 /* R4: returns whether that result may depend on another team's alerts that are still in transit. */
-bool standby_ack_awaits_backlog(const struct global *g, const struct member *m,
+bool standby_ack_awaits_backlog(const struct global *g, const struct report *report,
                                 const struct standby_report *d, struct arena *a);
 
 struct ack;

@@ -138,28 +138,30 @@ static void keep_snoozes(struct standby_report *d, struct json_object *o)
 /* The edges do not list an episode that begins after standby. It continues a listed firing unless
  * the resolved notification was due in its gap (M1), which the incident knows once it has the
  * acknowledgement. A snooze also covers the alert's next firing (M3). */
-static bool continues_listed(const struct standby_report *d, const struct member *m,
+static bool continues_listed(const struct standby_report *d, const struct report *report,
                              bool or_refired)
 {
-    const struct member_firing *f = &m->firing;
-    const struct ack *a = m->incident != NULL ? ack_find(m->incident, str_from(d->r.ack.id)) : NULL;
+    const struct report_firing *f = &report->firing;
+    const struct ack *a =
+        report->incident != NULL ? ack_find(report->incident, str_from(d->r.ack.id)) : NULL;
     bool is_kept = a != NULL && !a->lapsed;
-    bool is_short = m->s.gap_ms >= 0 && m->s.gap_ms < RESOLVED_DELAY_MS;
+    bool is_short = report->s.gap_ms >= 0 && report->s.gap_ms < RESOLVED_DELAY_MS;
 
     if (or_refired && a != NULL && a->snooze_ms > 0 &&
-        is_listed(&d->covered, standby_firing_id(m->fp, f->earlier_starts_wall_ms)))
+        is_listed(&d->covered, standby_firing_id(report->fp, f->earlier_starts_wall_ms)))
         return true;
     return episode_id_cmp(f->first, f->last) != 0 &&
-           is_listed(&d->covered, standby_firing_id(m->fp, f->first_starts_wall_ms)) &&
-           (m->s.gap_in_doubt || (or_refired && (is_kept || is_short)));
+           is_listed(&d->covered, standby_firing_id(report->fp, f->first_starts_wall_ms)) &&
+           (report->s.gap_in_doubt || (or_refired && (is_kept || is_short)));
 }
 
-bool standby_report_covers(const struct standby_report *d, const struct member *m, bool or_refired)
+bool standby_report_covers(const struct standby_report *d, const struct report *report,
+                           bool or_refired)
 {
-    uint64_t id = standby_firing_id(m->fp, m->s.starts_wall_ms);
+    uint64_t id = standby_firing_id(report->fp, report->s.starts_wall_ms);
 
     return is_listed(&d->covered, id) || (or_refired && is_listed(&d->refired, id)) ||
-           continues_listed(d, m, or_refired);
+           continues_listed(d, report, or_refired);
 }
 
 static bool has_page(const struct standby_report *d, const char *id)

@@ -11,7 +11,7 @@
 
 struct global;
 struct json_object;
-struct member;
+struct report;
 struct site;
 struct stream;
 
@@ -44,8 +44,8 @@ struct standby_report {
         size_t n, cap;
     } pages;
     /* The matching alert, whose incident gets the pages. Only set during standby_timeline_run. */
-    struct member *member;
-    /* Cached by ack_scope.c for one value of members_version. */
+    struct report *report;
+    /* Cached by ack_scope.c for one value of reports_version. */
     uint64_t teams_version, team_hash;
     bool spans_teams;
     UT_hash_handle hh;
@@ -59,8 +59,9 @@ void standby_reports_clear(struct site *site); /* Frees all standby reports of t
 /* Returns the site's report for a standby ID, or NULL if there is none. */
 struct standby_report *standby_report_find(const struct site *site, const char *id);
 
-/* Returns whether the report lists the member's firing ID as acknowledged. */
-bool standby_report_covers(const struct standby_report *d, const struct member *m, bool or_refired);
+/* Returns whether the report lists the report's firing ID as acknowledged. */
+bool standby_report_covers(const struct standby_report *d, const struct report *report,
+                           bool or_refired);
 
 /* Writes the settings that the site's edges need on standby. These are `reopen_window_ms` and, if a
  * shared secret is configured, the `site_key` with which the edges sign their messages to each

@@ -49,14 +49,14 @@ static void add_alias(struct incident *i, const char *id)
  * incident began before this node learned of it. */
 static void backdate(struct global *g, struct incident *i, int64_t event_wall_ms)
 {
-    const struct member *m;
+    const struct report *report;
 
     if (event_wall_ms <= 0 || event_wall_ms >= i->opened_wall_ms)
         return;
     i->opened_wall_ms = event_wall_ms;
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (m->s.first_seen_wall_ms > 0)
-            i->opened_wall_ms = min_i64(i->opened_wall_ms, m->s.first_seen_wall_ms);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (report->s.first_seen_wall_ms > 0)
+            i->opened_wall_ms = min_i64(i->opened_wall_ms, report->s.first_seen_wall_ms);
     }
     incident_changed(g, i);
 }
@@ -89,13 +89,13 @@ static void add_page_entry(struct global *g, struct incident *i, const struct si
     incident_changed(g, i);
 }
 
-/* Returns whether `m` is a better match for a standby report than `than`. A member that has an
- * incident is preferred, and then the member that began firing last. */
-static bool is_better_match(const struct member *m, const struct member *than)
+/* Returns whether `report` is a better match for a standby report than `than`. A report that has an
+ * incident is preferred, and then the report that began firing last. */
+static bool is_better_match(const struct report *report, const struct report *than)
 {
-    if (than == NULL || (m->incident != NULL) != (than->incident != NULL))
-        return than == NULL || m->incident != NULL;
-    return m->s.first_seen_wall_ms > than->s.first_seen_wall_ms;
+    if (than == NULL || (report->incident != NULL) != (than->incident != NULL))
+        return than == NULL || report->incident != NULL;
+    return report->s.first_seen_wall_ms > than->s.first_seen_wall_ms;
 }
 
 void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_report *d,
@@ -130,35 +130,36 @@ static void add_report_pages(struct global *g, const struct site *site, struct s
                              struct out *out)
 {
     struct incident *last = NULL;
-    struct member *m = d->member;
+    struct report *report = d->report;
 
     VEC_EACH (&d->pages, struct standby_reported_page, p) {
         struct incident *i = incident_get(g, str_from(p->page.shown_id));
 
-        if (i == NULL && !p->in_timeline && m != NULL)
-            i = m->incident != NULL ? m->incident : incident_for_resolved_member(g, m, out);
+        if (i == NULL && !p->in_timeline && report != NULL)
+            i = report->incident != NULL ? report->incident
+                                         : incident_for_resolved_report(g, report, out);
         if (i != NULL && !p->in_timeline)
             add_page_entry(g, i, site, p, out);
         last = i != NULL ? i : last;
     }
-    if (last == NULL && m != NULL)
-        last = m->incident;
+    if (last == NULL && report != NULL)
+        last = report->incident;
     if (last != NULL && last->resolved)
         add_notes_and_ack(g, last, d, out);
-    d->member = NULL;
+    d->report = NULL;
 }
 
 static void add_site_pages(struct global *g, struct site *site, struct out *out)
 {
     struct standby_report *d, *next;
     struct stream *s;
-    struct member *m;
+    struct report *report;
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
-        TAILQ_FOREACH (m, &s->members, stream_link) {
-            d = standby_report_of(m);
-            if (d != NULL && is_better_match(m, d->member))
-                d->member = m;
+        TAILQ_FOREACH (report, &s->reports, stream_link) {
+            d = standby_report_of(report);
+            if (d != NULL && is_better_match(report, d->report))
+                d->report = report;
         }
     }
     HASH_ITER (hh, site->standby, d, next)

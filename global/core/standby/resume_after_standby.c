@@ -40,11 +40,11 @@ struct standby_key {
     struct str site, alertname, service;
 };
 
-static struct standby_key key_of(const struct member *m)
+static struct standby_key key_of(const struct report *report)
 {
-    return (struct standby_key){.site = str_from(m->stream->site->name),
-                                .alertname = labels_get(m->s.labels, STR("alertname")),
-                                .service = labels_get(m->s.labels, STR("service"))};
+    return (struct standby_key){.site = str_from(report->stream->site->name),
+                                .alertname = labels_get(report->s.labels, STR("alertname")),
+                                .service = labels_get(report->s.labels, STR("service"))};
 }
 
 static bool same_key(const struct standby_key *a, const struct standby_key *b)
@@ -64,9 +64,9 @@ static bool is_new_key(const struct standby_key *v, size_t n, const struct stand
 }
 
 /* M9: a bystander must not tie its site's standby to the incident, or displace other alerts. */
-static bool is_involved(const struct incident *i, const struct member *m)
+static bool is_involved(const struct incident *i, const struct report *report)
 {
-    return !member_is_bystander(m) || m->covered || i->forced;
+    return !report_is_bystander(report) || report->covered || i->forced;
 }
 
 /* Writes the fingerprints of the incident's alerts that are firing at the edge of stream `s`. The
@@ -77,12 +77,12 @@ static void write_alerts(const struct incident *i, const struct stream *s, struc
 
     json_key_array(w, "alerts");
     for (int involved = 1; involved >= 0; involved--) {
-        for (const struct member *m = firing_index_first(i, s->site); m != NULL && n < HINT_IDS_MAX;
-             m = firing_index_next(m)) {
-            if (m->stream != s || !m->holds_open || is_involved(i, m) != involved)
+        for (const struct report *report = firing_index_first(i, s->site);
+             report != NULL && n < HINT_IDS_MAX; report = firing_index_next(report)) {
+            if (report->stream != s || !report->holds_open || is_involved(i, report) != involved)
                 continue;
             n++;
-            json_add_hex(w, m->fp);
+            json_add_hex(w, report->fp);
         }
     }
     json_close_array(w);
@@ -93,28 +93,29 @@ static void write_alerts(const struct incident *i, const struct stream *s, struc
 static void write_firings(const struct global *g, const struct incident *i, const struct stream *s,
                           struct json_writer *w)
 {
-    const struct member *m = firing_index_first(i, s->site);
+    const struct report *report = firing_index_first(i, s->site);
     size_t listed = 0;
 
-    for (size_t n = 0; m != NULL && n < HINT_IDS_MAX; m = firing_index_next(m)) {
-        const struct member *own = member_find(s, m->fp);
+    for (size_t n = 0; report != NULL && n < HINT_IDS_MAX; report = firing_index_next(report)) {
+        const struct report *own = report_find(s, report->fp);
 
-        if (own != m && ((own != NULL && own->holds_open) || !stream_same_group(m->stream, s)))
+        if (own != report &&
+            ((own != NULL && own->holds_open) || !stream_same_group(report->stream, s)))
             continue;
-        if (!is_involved(i, m))
+        if (!is_involved(i, report))
             continue;
         n++;
-        if (own == m && !m->covered)
+        if (own == report && !report->covered)
             continue;
         if (listed++ == 0)
             json_key_array(w, "firings");
-        JSON_OBJECT(w, KV_HEX("fp", m->fp),
-                    KV_HEX("id", standby_firing_id(m->fp, m->s.starts_wall_ms)),
-                    kv_bool("peer", own != m), kv_bool("covered", m->covered));
+        JSON_OBJECT(w, KV_HEX("fp", report->fp),
+                    KV_HEX("id", standby_firing_id(report->fp, report->s.starts_wall_ms)),
+                    kv_bool("peer", own != report), kv_bool("covered", report->covered));
     }
     if (listed > 0)
         json_close_array(w);
-    json_put_bool(w, "complete", m == NULL);
+    json_put_bool(w, "complete", report == NULL);
     if (acks_are_about_to_lapse(i))
         json_put_i64(w, "acks_left_ms", 0);
     else if (acks_need_renewal(i))
@@ -165,14 +166,14 @@ static void write_hint_fields(const struct global *g, const struct incident *i,
     if (i->at.step >= 0 && i->claim == CLAIM_HERE)
         json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
-    for (const struct member *m = firing_index_first(i, site); m != NULL;
-         m = firing_index_next(m)) {
-        struct standby_key x = key_of(m);
+    for (const struct report *report = firing_index_first(i, site); report != NULL;
+         report = firing_index_next(report)) {
+        struct standby_key x = key_of(report);
         char id[STANDBY_ID_N + 1];
 
         if (n == HINT_IDS_MAX)
             break;
-        if (!m->holds_open || !is_involved(i, m) || !is_new_key(seen, n, &x))
+        if (!report->holds_open || !is_involved(i, report) || !is_new_key(seen, n, &x))
             continue;
         seen[n++] = x;
         standby_make_id(id, x.site, x.alertname, x.service);
@@ -199,15 +200,15 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
 
 /* ---- steps, acknowledgements and notes from the edges ---- */
 
-struct standby_report *standby_report_of(const struct member *m)
+struct standby_report *standby_report_of(const struct report *report)
 {
-    struct standby_key x = key_of(m);
+    struct standby_key x = key_of(report);
     char id[STANDBY_ID_N + 1];
 
-    if (m->stream->site->standby == NULL)
+    if (report->stream->site->standby == NULL)
         return NULL;
     standby_make_id(id, x.site, x.alertname, x.service);
-    return standby_report_find(m->stream->site, id);
+    return standby_report_find(report->stream->site, id);
 }
 
 struct report_cache {
@@ -215,13 +216,14 @@ struct report_cache {
     const struct standby_report *report;
 };
 
-/* Consecutive members usually have the same report, whose ID is expensive to compute. */
-static const struct standby_report *cached_report(struct report_cache *c, const struct member *m)
+/* Consecutive reports usually have the same report, whose ID is expensive to compute. */
+static const struct standby_report *cached_report(struct report_cache *c,
+                                                  const struct report *report)
 {
-    struct standby_key key = key_of(m);
+    struct standby_key key = key_of(report);
 
     if (!same_key(&key, &c->key))
-        *c = (struct report_cache){key, standby_report_of(m)};
+        *c = (struct report_cache){key, standby_report_of(report)};
     return c->report;
 }
 
@@ -257,12 +259,14 @@ static uint64_t covered_cursor(const struct incident *i, const struct standby_re
 {
     struct report_cache cache = {0};
     uint64_t cursor = d->r.ack.seq;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->firing.first.episode <= cursor && m->firing.first.epoch == d->r.ack.epoch &&
-            strcmp(m->stream->uuid, d->r.ack.stream) == 0 && cached_report(&cache, m) != d)
-            cursor = m->firing.first.episode - 1;
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->firing.first.episode <= cursor &&
+            report->firing.first.epoch == d->r.ack.epoch &&
+            strcmp(report->stream->uuid, d->r.ack.stream) == 0 &&
+            cached_report(&cache, report) != d)
+            cursor = report->firing.first.episode - 1;
     }
     return cursor;
 }
@@ -289,8 +293,8 @@ static bool is_own_snooze(const struct incident *i, const struct standby_ack *a)
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
 static const struct ack *add_standby_ack(struct global *g, struct incident *i,
-                                         const struct member *m, const struct standby_report *d,
-                                         struct out *out)
+                                         const struct report *report,
+                                         const struct standby_report *d, struct out *out)
 {
     struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
     struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = covered_cursor(i, d)};
@@ -304,12 +308,12 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
     answer.gaps = i->ends.notified;
     /* M6: a run for new alerts continues if it has not included the answered firing. */
     answer.run = i->at.run - (i->at.run > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
-                              (m->covered || named_awaits_page(g, i, m)));
+                              (report->covered || named_awaits_page(g, i, report)));
     stream_cursors_add(&answer.firings.rows, str_from(d->r.ack.stream), &at);
     a = ack_record(g, i, &answer);
     if (a == NULL)
         return NULL;
-    m->stream->site->has_new_acks = true;
+    report->stream->site->has_new_acks = true;
     ack_log(i, a, "edge", out);
     standby_timeline_add_ack(g, i, d, out);
     if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms)
@@ -317,67 +321,69 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
     return a;
 }
 
-static bool is_refired(const struct standby_report *d, const struct member *m)
+static bool is_refired(const struct standby_report *d, const struct report *report)
 {
-    return !standby_report_covers(d, m, false) && standby_report_covers(d, m, true);
+    return !standby_report_covers(d, report, false) && standby_report_covers(d, report, true);
 }
 
 /* Records a gap from before the incident opened here, which only the site's edges have seen. */
-static bool record_gap_at_site(struct global *g, struct incident *i, const struct member *m,
+static bool record_gap_at_site(struct global *g, struct incident *i, const struct report *report,
                                const struct standby_report *d)
 {
-    const struct member *other;
+    const struct report *other;
 
-    if (!m->holds_open || i->ends.gaps > i->ends.notified)
+    if (!report->holds_open || i->ends.gaps > i->ends.notified)
         return false;
     TAILQ_FOREACH (other, &i->holding, holding_link) {
-        if (!member_is_bystander(other) && !is_refired(d, other))
+        if (!report_is_bystander(other) && !is_refired(d, other))
             return false;
     }
     /* The episode may already stand for an earlier gap, whose end it overtook in the backlog. */
     ends_record(g, i,
-                &(struct incident_gap){.ended_by = ends_include(i, m) ? NULL : m,
-                                       .to_mono_ms = m->firing.episode.from_mono_ms},
+                &(struct incident_gap){.ended_by = ends_include(i, report) ? NULL : report,
+                                       .to_mono_ms = report->firing.episode.from_mono_ms},
                 false);
     return i->ends.gaps > i->ends.notified;
 }
 
-/* The ack was given during the member's last episode, so it follows the gaps before that. */
-static bool add_episode(struct incident *i, const struct ack *a, const struct member *m)
+/* The ack was given during the report's last episode, so it follows the gaps before that. */
+static bool add_episode(struct incident *i, const struct ack *a, const struct report *report)
 {
-    const struct firing f = member_firing(m);
+    const struct firing f = report_firing(report);
     struct firing_set episode = {0};
     bool changed = firing_set_add(&episode, &f) && facts_extend_answer(&i->facts, a, &episode);
 
     firing_set_clear(&episode);
 
-    if (m->holds_open && stream_connected(m->stream) && stream_is_fully_received(m->stream))
+    if (report->holds_open && stream_connected(report->stream) &&
+        stream_is_fully_received(report->stream))
         changed |= facts_answer_follows(&i->facts, a, i->ends.gaps);
     return changed;
 }
 
-/* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
- * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
-static bool cover_member(struct global *g, struct incident *i, const struct member *m,
+/* Makes the standby acknowledgement cover report `report`, which may come from another edge of the
+ * site. Adds the acknowledgement to the incident first if necessary. Returns false if nothing
+ * changed. */
+static bool cover_report(struct global *g, struct incident *i, const struct report *report,
                          const struct standby_report *d, struct out *out)
 {
-    struct str uuid = str_from(m->stream->uuid);
+    struct str uuid = str_from(report->stream->uuid);
     const struct ack *a = ack_find(i, str_from(d->r.ack.id));
-    const struct firing f = member_firing(m);
+    const struct firing f = report_firing(report);
     struct firing_set row = {0};
     bool changed = a == NULL;
 
-    if (a == NULL && standby_ack_applies(g, m, d, out))
-        a = add_standby_ack(g, i, m, d, out);
+    if (a == NULL && standby_ack_applies(g, report, d, out))
+        a = add_standby_ack(g, i, report, d, out);
     if (a == NULL)
         return false;
     if (a->revoked || !a->bounded)
         return changed;
-    if (is_refired(d, m))
-        changed |= record_gap_at_site(g, i, m, d);
-    else if (m->firing.episode.from_mono_ms <= d->ack_mono_ms ||
+    if (is_refired(d, report))
+        changed |= record_gap_at_site(g, i, report, d);
+    else if (report->firing.episode.from_mono_ms <= d->ack_mono_ms ||
              episode_id_cmp(f.first, f.last) == 0)
-        changed |= add_episode(i, a, m);
+        changed |= add_episode(i, a, report);
     if (stream_cursors_is_full(&a->firings.rows, uuid) ||
         stream_cursors_has(&a->firings.rows, f.stream, f.first.epoch, f.first.episode))
         return changed;
@@ -391,12 +397,14 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
  * time belongs to an earlier incident with the same standby ID. For an alert that this node had
  * received by then, the monotonic clock decides, so later changes of the wall clock do not
  * matter. */
-static bool was_firing_at(const struct global *g, const struct member *m, int64_t wall_ms)
+static bool was_firing_at(const struct global *g, const struct report *report, int64_t wall_ms)
 {
     int64_t ago_ms = node_now(g).wall_ms - wall_ms;
-    bool received = m->opened_mono_ms > 0 && m->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
+    bool received =
+        report->opened_mono_ms > 0 && report->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
 
-    return m->holds_open && (received || m->s.first_seen_wall_ms <= wall_ms + CLOCK_ERROR_MS);
+    return report->holds_open &&
+           (received || report->s.first_seen_wall_ms <= wall_ms + CLOCK_ERROR_MS);
 }
 
 /* Returns whether the alert was firing when the incident was acknowledged on standby.
@@ -405,42 +413,44 @@ static bool was_firing_at(const struct global *g, const struct member *m, int64_
  * other rows, the report's list of covered alerts decides. Without that list, rows of other edges
  * are compared by time. They cannot be matched against the acknowledging edge's row, because this
  * node's copy of that row may describe an earlier firing of the alert. */
-static bool fired_before_ack(const struct global *g, const struct member *m,
+static bool fired_before_ack(const struct global *g, const struct report *report,
                              const struct standby_report *d)
 {
-    bool own = strcmp(m->stream->uuid, d->r.ack.stream) == 0 && m->s.epoch == d->r.ack.epoch;
+    bool own =
+        strcmp(report->stream->uuid, d->r.ack.stream) == 0 && report->s.epoch == d->r.ack.epoch;
 
     if (d->r.ack.id[0] == '\0')
         return false;
-    if (!m->holds_open) /* Other alerts have kept the incident open since. */
-        return standby_report_covers(d, m, false) && d->ack_mono_ms > m->incident->begun_mono_ms &&
-               !member_is_firing_elsewhere(m);
-    if (own && m->s.episode <= d->r.ack.seq)
+    if (!report->holds_open) /* Other alerts have kept the incident open since. */
+        return standby_report_covers(d, report, false) &&
+               d->ack_mono_ms > report->incident->begun_mono_ms &&
+               !report_is_firing_elsewhere(report);
+    if (own && report->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
-        return standby_report_covers(d, m, true);
-    return !own && !member_is_left_out(m) && was_firing_at(g, m, d->r.ack.at_wall_ms);
+        return standby_report_covers(d, report, true);
+    return !own && !report_is_left_out(report) && was_firing_at(g, report, d->r.ack.at_wall_ms);
 }
 
 /* Returns whether another edge of the site reports a newer firing of the same alert. After a long
  * network partition, an edge's last report can describe an earlier firing that has since
  * resolved. */
-static bool is_outdated(const struct member *m)
+static bool is_outdated(const struct report *report)
 {
-    for (const struct member *same = NULL; (same = member_next_report(m, same)) != NULL;) {
-        if (same != m && same->incident == m->incident && same->holds_open &&
-            member_start_wall_ms(same) > member_start_wall_ms(m) + TOLERANCE_MS)
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        if (same != report && same->incident == report->incident && same->holds_open &&
+            report_start_wall_ms(same) > report_start_wall_ms(report) + TOLERANCE_MS)
             return true;
     }
     return false;
 }
 
-void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
+void standby_timeline_add_notes(struct global *g, struct incident *i, const struct report *report,
                                 const struct standby_report *d, struct out *out)
 {
     VEC_EACH (&d->notes, const struct standby_note, n) {
         if (strlen(n->id) == sizeof(n->id) - 1 &&
-            (m == NULL || was_firing_at(g, m, n->at_wall_ms)) &&
+            (report == NULL || was_firing_at(g, report, n->at_wall_ms)) &&
             !standby_timeline_has(g, i, str_from(n->id)))
             incident_add_event(
                 g, i, out,
@@ -452,34 +462,35 @@ void standby_timeline_add_notes(struct global *g, struct incident *i, const stru
     }
 }
 
-/* Returns whether this node has received every row that the edge wrote after the member's row, up
- * to its last heartbeat. Earlier rows may still be missing, but they cannot change the member.
+/* Returns whether this node has received every row that the edge wrote after the report's row, up
+ * to its last heartbeat. Earlier rows may still be missing, but they cannot change the report.
  * The last heartbeat of a silent edge is too old to tell. */
-static bool is_up_to_date(const struct member *m)
+static bool is_up_to_date(const struct report *report)
 {
-    const struct stream *s = m->stream;
+    const struct stream *s = report->stream;
 
     if (s->silent)
         return false;
     if (stream_is_fully_received(s))
         return true;
-    return s->high_epoch == s->at.epoch && m->s.epoch == s->at.epoch && s->at.live_to != 0 &&
-           s->at.live_from <= m->s.seq && s->at.live_to >= s->high;
+    return s->high_epoch == s->at.epoch && report->s.epoch == s->at.epoch && s->at.live_to != 0 &&
+           s->at.live_from <= report->s.seq && s->at.live_to >= s->high;
 }
 
 /* Returns whether the edge's acknowledgement may belong to the previous generation of the incident,
  * which already has it. This happens when another global node opens the next generation before this
  * node has received the row that resolves the alert. */
 static bool may_be_for_previous(const struct global *g, const struct incident *i,
-                                const struct member *m, const struct standby_report *d)
+                                const struct report *report, const struct standby_report *d)
 {
     struct incident *previous;
 
-    if (is_up_to_date(m))
+    if (is_up_to_date(report))
         return false;
     /* The edge has just reconnected and sent this firing, and has announced no later rows. */
-    if (!m->stream->silent && m->stream->high_epoch == 0 && m->stream->reconnected_mono_ms > 0 &&
-        m->opened_mono_ms >= m->stream->reconnected_mono_ms)
+    if (!report->stream->silent && report->stream->high_epoch == 0 &&
+        report->stream->reconnected_mono_ms > 0 &&
+        report->opened_mono_ms >= report->stream->reconnected_mono_ms)
         return false;
     previous = incident_before(g, i->dedup_key, i->generation);
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
@@ -487,14 +498,14 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
 
 /* M1: an isolated edge may have missed the resolve that ended the answered firing, and then reports
  * a known answer for the next firing too. Only a snooze of the same incident covers that (M3). */
-static bool is_for_ended_firing(const struct global *g, struct incident *i, const struct member *m,
-                                const struct standby_report *d)
+static bool is_for_ended_firing(const struct global *g, struct incident *i,
+                                const struct report *report, const struct standby_report *d)
 {
     struct str id = str_from(d->r.ack.id);
     const struct ack *a = ack_find(i, id);
     struct incident *previous;
 
-    if (d->ack_mono_ms >= m->firing.earlier_ended_mono_ms)
+    if (d->ack_mono_ms >= report->firing.earlier_ended_mono_ms)
         return false;
     if (a != NULL)
         return a->snooze_ms == 0;
@@ -502,35 +513,36 @@ static bool is_for_ended_firing(const struct global *g, struct incident *i, cons
     return previous != NULL && ack_find(previous, id) != NULL;
 }
 
-static bool apply_answer(struct global *g, struct incident *i, const struct member *m,
+static bool apply_answer(struct global *g, struct incident *i, const struct report *report,
                          const struct standby_report *d, struct out *out)
 {
-    if (!fired_before_ack(g, m, d) || is_outdated(m) || may_be_for_previous(g, i, m, d))
+    if (!fired_before_ack(g, report, d) || is_outdated(report) ||
+        may_be_for_previous(g, i, report, d))
         return false;
-    if (is_for_ended_firing(g, i, m, d))
+    if (is_for_ended_firing(g, i, report, d))
         return false;
-    if (!standby_ack_awaits_backlog(g, m, d, out_arena(out)))
-        return cover_member(g, i, m, d, out);
-    m->stream->site->acks_await_backlog = true;
+    if (!standby_ack_awaits_backlog(g, report, d, out_arena(out)))
+        return cover_report(g, i, report, d, out);
+    report->stream->site->acks_await_backlog = true;
     return false;
 }
 
 static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
     struct report_cache cache = {0};
-    const struct member *m;
+    const struct report *report;
     bool changed = false;
 
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        const struct standby_report *d = cached_report(&cache, m);
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        const struct standby_report *d = cached_report(&cache, report);
 
         if (d == NULL)
             continue;
-        standby_timeline_add_notes(g, i, m, d, out);
-        changed |= apply_answer(g, i, m, d, out);
+        standby_timeline_add_notes(g, i, report, d, out);
+        changed |= apply_answer(g, i, report, d, out);
         VEC_EACH (&d->snoozes, const struct standby_report, snooze) {
             if (snooze->covered.n > 0)
-                changed |= apply_answer(g, i, m, snooze, out);
+                changed |= apply_answer(g, i, report, snooze, out);
         }
     }
     return changed;
@@ -553,13 +565,14 @@ static bool is_undecided(const struct global *g, const struct incident *i, struc
 {
     struct report_cache cache = {0};
     const struct standby_report *d = NULL;
-    const struct member *m;
+    const struct report *report;
 
-    TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (m->covered || member_suppressed(m))
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report->covered || report_suppressed(report))
             continue;
-        d = m->stream->site->acks_await_backlog ? cached_report(&cache, m) : NULL;
-        if (d == NULL || !fired_before_ack(g, m, d) || !standby_ack_awaits_backlog(g, m, d, a))
+        d = report->stream->site->acks_await_backlog ? cached_report(&cache, report) : NULL;
+        if (d == NULL || !fired_before_ack(g, report, d) ||
+            !standby_ack_awaits_backlog(g, report, d, a))
             return false;
     }
     return d != NULL;

@@ -16,19 +16,19 @@
 struct arena;
 struct global;
 struct incident;
-struct member;
+struct report;
 struct out;
 struct site;
 struct standby_report;
 struct stream;
 
-/* Returns the standby report for the member's site, alertname and service, or NULL if there is
+/* Returns the standby report for the report's site, alertname and service, or NULL if there is
  * none. */
-struct standby_report *standby_report_of(const struct member *m);
+struct standby_report *standby_report_of(const struct report *report);
 
 /* Adds the notes that users wrote at the edges to the incident's timeline, skipping duplicates. If
- * `m` is not NULL, adds only the notes that were written while that alert was firing. */
-void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
+ * `report` is not NULL, adds only the notes that were written while that alert was firing. */
+void standby_timeline_add_notes(struct global *g, struct incident *i, const struct report *report,
                                 const struct standby_report *d, struct out *out);
 
 /* Returns the titles and states of the site's open incidents as a short list for display, or "" if
@@ -45,7 +45,7 @@ bool standby_acknowledge(struct global *g, struct incident *i, struct out *out);
 /* Applies the acknowledgements that have waited for the stream's backlog, once it is complete. */
 void standby_on_progress(struct global *g, const struct stream *s, struct out *out);
 
-/* Writes the `hint` member that accompanies an incident's mirror. It contains the extra data that
+/* Writes the `hint` report that accompanies an incident's mirror. It contains the extra data that
  * the edge of stream `s` needs to continue the escalation on standby. */
 void incident_write_hint(const struct global *g, const struct stream *s, struct str incident,
                          struct json_writer *w);

@@ -52,7 +52,7 @@ static bool was_announced(const struct global *g, struct item item, struct arena
     return found;
 }
 
-/* A team need not list its members, so the users of its first step also belong to it. */
+/* A team need not list its reports, so the users of its first step also belong to it. */
 static bool is_in_team(const struct global *g, const struct team *team, struct str user,
                        struct arena *a)
 {
@@ -73,17 +73,18 @@ static bool needs_notice(const struct global *g, struct item item)
     return !is_in_team(g, item.incident->team, user, scratch) && !was_announced(g, item, scratch);
 }
 
-static void add_member(struct items *all, const struct member *m, struct arena *a)
+static void add_report(struct items *all, const struct report *report, struct arena *a)
 {
     const struct standby_report *d;
     const struct ack *ack;
 
-    if (m->incident == NULL || m->incident->resolved || !incident_has_ack(m->incident))
+    if (report->incident == NULL || report->incident->resolved ||
+        !incident_has_ack(report->incident))
         return;
-    d = standby_report_of(m);
-    ack = d != NULL ? ack_find(m->incident, str_from(d->r.ack.id)) : NULL;
+    d = standby_report_of(report);
+    ack = d != NULL ? ack_find(report->incident, str_from(d->r.ack.id)) : NULL;
     if (ack != NULL && !ack->revoked)
-        *ARENA_PUSH(a, all) = (struct item){m->incident, &d->r.ack};
+        *ARENA_PUSH(a, all) = (struct item){report->incident, &d->r.ack};
 }
 
 static int compare_items(const void *left, const void *right)
@@ -101,11 +102,11 @@ static struct items find_items(const struct global *g, const struct site *site, 
 {
     struct items all = {0}, ret = {0};
     const struct stream *s;
-    const struct member *m;
+    const struct report *report;
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
-        TAILQ_FOREACH (m, &s->members, stream_link)
-            add_member(&all, m, a);
+        TAILQ_FOREACH (report, &s->reports, stream_link)
+            add_report(&all, report, a);
     }
     if (all.n > 1)
         qsort(all.v, all.n, sizeof(*all.v), compare_items);
@@ -166,7 +167,7 @@ static void send_to_user(struct global *g, const struct user_notice_content *not
     user_notice_send(g, notice, p, out);
 }
 
-/* The notice goes to the first step, or else to the members. Returns whether it has recipients. */
+/* The notice goes to the first step, or else to the reports. Returns whether it has recipients. */
 static bool send_to_team(struct global *g, const struct user_notice_content *notice,
                          const struct team *team, struct out *out)
 {

@@ -356,11 +356,11 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
     if (node_modules(g)->self_check->unstored != NULL && !node_context(g)->health.store_failing)
         findings_add(f, CHECK_STORAGE, CHECK_WARNING, "Check the latency of the node's disk.",
                      "The database of %s is slow, which delays pages.", node);
-    if (firing >= node_context(g)->limits.members_max)
+    if (firing >= node_context(g)->limits.reports_max)
         findings_add(f, CHECK_STORAGE, CHECK_CRITICAL,
                      "Find the source of the alerts, or increase --alerts.max.",
                      "The limit of %zu alerts is reached on %s, so it rejects new ones.",
-                     node_context(g)->limits.members_max, node);
+                     node_context(g)->limits.reports_max, node);
     for (size_t i = 0; i < c->files_n; i++) {
         if (c->files[i]->error.n > 0)
             findings_add(f, CHECK_CONFIGURATION, CHECK_WARNING,

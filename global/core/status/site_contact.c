@@ -95,9 +95,10 @@ void site_contact_put_unreachable(struct json_writer *w, const struct global *g,
 
     for (size_t k = 0; k < n; k++) {
         VEC_EACH (&incidents[k]->firing_sites, const struct firing_site, f) {
-            for (const struct member *m = f->member; m != NULL; m = firing_index_next_group(m)) {
-                if (!has_contact(g, f->site, m->stream))
-                    add_group(&u, m->stream);
+            for (const struct report *report = f->report; report != NULL;
+                 report = firing_index_next_group(report)) {
+                if (!has_contact(g, f->site, report->stream))
+                    add_group(&u, report->stream);
             }
         }
     }

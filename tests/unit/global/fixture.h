@@ -1,6 +1,6 @@
 /* Test fixture that runs a global engine with a fake database, in virtual time.
  *
- * By default, incident mirrors and the events about members, sites and paging duty (node/events.h)
+ * By default, incident mirrors and the events about reports, sites and paging duty (node/events.h)
  * are only recorded, so a test sees exactly what sites/ and replication/ report. If
  * FIXTURE_INCIDENTS is defined, all of them have their real handlers and world.config_text is the
  * configuration. */
@@ -108,13 +108,13 @@ static inline struct global_config *world_config(const struct world *w)
 /* ---- Recorded events ---- */
 
 static struct {
-    size_t changes[MEMBER_HELD + 1];
+    size_t changes[REPORT_HELD + 1];
     size_t site_silent, site_heard, duty, mirrors;
     char last_mirror[64];
 } heard;
 
-static void record_member(struct global *g UNUSED, struct member *m UNUSED,
-                          enum member_change change, struct out *out UNUSED)
+static void record_report(struct global *g UNUSED, struct report *report UNUSED,
+                          enum report_change change, struct out *out UNUSED)
 {
     heard.changes[change]++;
 }
@@ -177,7 +177,7 @@ static inline void record_events(struct global *g)
     static struct engine_ops ops;
 
     test_events = *g->context.events;
-    test_events.on_member = record_member;
+    test_events.on_report = record_report;
     test_events.on_contact_change = record_contact;
     test_events.on_duty_change = record_duty_change;
     g->context.events = &test_events;
@@ -574,9 +574,9 @@ static inline uint64_t world_heartbeat(struct world *w, struct peer peer, const 
     return world_post(w, peer, "heartbeats", body);
 }
 
-static inline struct member *world_member(struct world *w, const char *uuid, uint64_t fp)
+static inline struct report *world_report(struct world *w, const char *uuid, uint64_t fp)
 {
     struct stream *s = stream_find(world_global(w), str_from(uuid));
 
-    return s != NULL ? member_find(s, fp) : NULL;
+    return s != NULL ? report_find(s, fp) : NULL;
 }

@@ -95,8 +95,8 @@ static struct labels labels_of(struct world *w, const char *json)
     return l;
 }
 
-static void record_member(struct world *w, uint64_t fp, const char *cause,
-                          const struct member_state *s)
+static void record_report(struct world *w, uint64_t fp, const char *cause,
+                          const struct report_state *s)
 {
     struct str key = arena_fmt(w->arena, STREAM " %016lx", fp);
     struct ledger_row fact = {.verdict = LEDGER_APPLIED,
@@ -104,13 +104,13 @@ static void record_member(struct world *w, uint64_t fp, const char *cause,
                               .ver = fp,
                               .stream = STR(STREAM),
                               .cause = str_from(cause)};
-    struct row_op row = {.kind = GLOBAL_ROW_MEMBER, .key = key};
+    struct row_op row = {.kind = GLOBAL_ROW_REPORT, .key = key};
     struct engine_output o = {.rows = &row, .rows_n = 1, .ledger = &fact, .ledger_n = 1};
     struct json_writer to;
     struct buf b;
 
     json_begin(&to, &b);
-    member_row_write(&to, s);
+    report_row_write(&to, s);
     row.value = json_end(&to);
     history_facts_record(w->history, w->repeats, "g1", &o, w->now);
     buf_clear(&b);
@@ -129,14 +129,14 @@ static void labels_named_like_row_fields_are_recorded_correctly(void **state)
     (void)state;
     setup(&w);
     for (size_t i = 0; i < ARRAY_SIZE(labels); i++) {
-        struct member_state s = {.seq = 1, .episode = 1, .starts_wall_ms = 4000 + (int64_t)i};
+        struct report_state s = {.seq = 1, .episode = 1, .starts_wall_ms = 4000 + (int64_t)i};
         struct json_object *line, *alerts = NULL;
 
         s.labels = labels_of(&w, labels[i]);
         s.annotations = labels_of(&w, labels[i]);
         s.generator_url = STR("http://prom/?q={a=\"}\"},\"ends_at_ms\":3,");
         s.ends_wall_ms = 5000;
-        record_member(&w, i, "resolved", &s);
+        record_report(&w, i, "resolved", &s);
         line = newest_line(&w);
         assert_field(line, "what", "ended");
         assert_int_equal(json_object_get_int64(json_object_object_get(line, "starts_at_ms")),
@@ -153,7 +153,7 @@ static void labels_named_like_row_fields_are_recorded_correctly(void **state)
 
 static void mute_line_includes_the_cause(void **state)
 {
-    struct member_state s = {.seq = 1, .episode = 1, .firing = true};
+    struct report_state s = {.seq = 1, .episode = 1, .firing = true};
     struct json_object *line;
     struct world w;
 
@@ -161,7 +161,7 @@ static void mute_line_includes_the_cause(void **state)
     setup(&w);
     s.labels = labels_of(&w, "{\"alertname\":\"A\"}");
     s.suppressed = STR("muted:the \"night\",");
-    record_member(&w, 1, "suppressed", &s);
+    record_report(&w, 1, "suppressed", &s);
     line = newest_line(&w);
     assert_field(line, "what", "muted");
     assert_field(line, "by", "mute_time_interval");

@@ -218,10 +218,10 @@ static void estimates_are_capped_at_the_storage_limits(void **state)
     (void)state;
     huge.begun = 1e8;
     capacity_estimate(&huge, &(const struct capacity_costs){.resolved_memory.report = 1}, &n);
-    assert_near(n.global.memory, CAPACITY_MEMBERS_MAX * 3 / 4 - 50 * 6);
+    assert_near(n.global.memory, CAPACITY_REPORTS_MAX * 3 / 4 - 50 * 6);
     capacity_estimate(&huge, &(const struct capacity_costs){.resolved_memory.mirror = 1}, &n);
     assert_near(n.global.memory, CAPACITY_MIRRORS_MAX - 20 * 3);
-    assert_true(n.members > CAPACITY_MEMBERS_MAX);
+    assert_true(n.reports > CAPACITY_REPORTS_MAX);
     capacity_estimate(&huge, &(const struct capacity_costs){.edge_history.change = 1000}, &n);
     assert_near(n.edge.history, CAPACITY_HISTORY_MAX);
 }

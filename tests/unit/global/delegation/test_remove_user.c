@@ -2,7 +2,7 @@
  * access.
  *
  * Each seed defines users in random files, and refers to them from random rotations, steps, roles
- * and member lists. The file that loses the user is valid in one run, and has another error in the
+ * and report lists. The file that loses the user is valid in one run, and has another error in the
  * next. */
 #define PHONE_SETTINGS ", digest: false"
 #include "tests/unit/global/phone_world.h"
@@ -171,7 +171,7 @@ static void check_access(struct plan change, int user, bool by_call)
     reload(&w, &files, &(struct plan){.seed = change.seed, .removed = -1}, a);
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-    i = world_member(&w, UUID_A, 1)->incident;
+    i = world_report(&w, UUID_A, 1)->incident;
     path = arena_fmt(a, "/api/v1/incidents/%s", i->id);
     (void)call(&w, "admin", "POST", arena_fmt(a, "%s/responders", path.p), STR(""),
                arena_fmt(a, "{\"user\":\"%s\"}", name));

@@ -1,4 +1,4 @@
-/* Tests how a global node compares an edge's digest with its own members. */
+/* Tests how a global node compares an edge's digest with its own reports. */
 #include "tests/unit/global/fixture.h"
 
 struct sums {
@@ -48,9 +48,9 @@ static void test_digest_reports_a_match_or_the_differing_buckets(void **state)
     world_clear(&w);
 }
 
-/* The edge's database was wiped, so its new epoch has no rows yet. The response lists the members
+/* The edge's database was wiped, so its new epoch has no rows yet. The response lists the reports
  * left from the previous epoch. */
-static void test_new_empty_epoch_lists_the_old_members(void **state)
+static void test_new_empty_epoch_lists_the_old_reports(void **state)
 {
     struct sums s = {{0}};
     struct world w;
@@ -118,7 +118,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_digest_reports_a_match_or_the_differing_buckets),
-        cmocka_unit_test(test_new_empty_epoch_lists_the_old_members),
+        cmocka_unit_test(test_new_empty_epoch_lists_the_old_reports),
         cmocka_unit_test(test_response_lists_at_most_16_buckets),
         cmocka_unit_test(test_total_can_only_confirm_a_match),
         cmocka_unit_test(test_malformed_digests_are_rejected),

@@ -18,7 +18,7 @@ static void test_receipt_follows_commit(void **state)
     id = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, id), 0);
     /* The in-memory state changes before the commit. */
-    assert_true(world_member(&w, UUID_A, 7)->s.firing);
+    assert_true(world_report(&w, UUID_A, 7)->s.firing);
     /* Like a receipt, a heartbeat response reports only committed rows. The exception is
      * "taken". */
     id = world_heartbeat(&w, fra_e1, UUID_A, 1, "");
@@ -69,7 +69,7 @@ static void test_resent_batch_waits_for_the_commit(void **state)
     assert_int_equal(world_status(&w, id), 0);
     world_commit(&w);
     assert_answer(&w, id, 200, "\"cursor\":1");
-    assert_int_equal(heard.changes[MEMBER_OPENED], 1);
+    assert_int_equal(heard.changes[REPORT_OPENED], 1);
     assert_int_equal(w.ledger[LEDGER_DUPLICATE], 1);
     world_clear(&w);
 }
@@ -86,7 +86,7 @@ static void test_failed_commit_sends_no_receipt(void **state)
     world_fail(&w, STORE_FULL);
     assert_answer(&w, first, 503, "not_stored");
     /* The alert is processed anyway, so it can be paged. */
-    assert_int_equal(heard.changes[MEMBER_OPENED], 1);
+    assert_int_equal(heard.changes[REPORT_OPENED], 1);
     second = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, second), 0);
     world_fail(&w, STORE_UNKNOWN);
@@ -96,7 +96,7 @@ static void test_failed_commit_sends_no_receipt(void **state)
     world_commit(&w);
     assert_answer(&w, second, 200, "\"cursor\":1");
     world_restart(&w);
-    assert_true(world_member(&w, UUID_A, 7)->s.firing);
+    assert_true(world_report(&w, UUID_A, 7)->s.firing);
     world_clear(&w);
 }
 
@@ -109,7 +109,7 @@ static void test_gap_in_rows_returns_need_base(void **state)
     (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, 3, 8, "firing"), 409,
                   "\"error\":\"need_base\",\"epoch\":1,\"cursor\":1");
-    assert_null(world_member(&w, UUID_A, 8));
+    assert_null(world_report(&w, UUID_A, 8));
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 3, "", "[2,3]"), 200,
                   "\"cursor\":3");
     world_clear(&w);
@@ -137,7 +137,7 @@ static void test_old_epoch_is_fenced_and_new_epoch_starts_at_row_1(void **state)
     row_text(&row, 1, 7, 1, "resolved");
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 6, "backlog", false, 1, 1, row.p, ""), 200,
                   "\"epoch\":6,\"cursor\":1");
-    assert_false(world_member(&w, UUID_A, 7)->s.firing);
+    assert_false(world_report(&w, UUID_A, 7)->s.firing);
     buf_clear(&row);
     world_clear(&w);
 }
@@ -167,7 +167,7 @@ static void test_row_from_a_backup_does_not_undo_a_newer_resolve(void **state)
         buf_add_fmt(&row, "%s}", cases[i].more);
         assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 2, "backlog", false, 1, 1, row.p, ""),
                       200, "\"epoch\":2,\"cursor\":1");
-        assert_int_equal(world_member(&w, UUID_A, 7)->s.firing, cases[i].firing);
+        assert_int_equal(world_report(&w, UUID_A, 7)->s.firing, cases[i].firing);
         world_clear(&w);
     }
 }
@@ -200,13 +200,13 @@ static void test_live_window_runs_ahead_of_the_backlog(void **state)
     /* A new window replaces the old one. The old window's rows are sent again and have no
      * effect. */
     assert_answer(&w, live(&w, true, 20, 11, "resolved"), 200, "\"cursor\":1,\"live\":[20,20]");
-    assert_int_equal(heard.changes[MEMBER_OPENED], 3);
+    assert_int_equal(heard.changes[REPORT_OPENED], 3);
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 9, "", "[2,9]"), 200,
                   "\"cursor\":9,\"live\":[20,20]");
     (void)world_send_row(&w, fra_e1, UUID_A, 10, 10, "firing");
     (void)world_send_row(&w, fra_e1, UUID_A, 11, 11, "firing");
-    assert_int_equal(heard.changes[MEMBER_OPENED], 3);
-    assert_false(world_member(&w, UUID_A, 11)->s.firing);
+    assert_int_equal(heard.changes[REPORT_OPENED], 3);
+    assert_false(world_report(&w, UUID_A, 11)->s.firing);
     world_restart(&w);
     /* When the backlog reaches the window, the cursor jumps to the end of the window. */
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 12, 19, "", "[12,19]"),
@@ -245,7 +245,7 @@ static void test_site_comes_from_the_certificate(void **state)
     (void)state;
     world_init(&w);
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 1, row, ""), 200, "");
-    assert_str_eq(member_site(world_member(&w, UUID_A, 7)), "fra1");
+    assert_str_eq(report_site(world_report(&w, UUID_A, 7)), "fra1");
     assert_int_equal(world_metric(&w, "tocsin_global_site_overwritten_total"), 1);
     world_clear(&w);
 }
@@ -322,7 +322,7 @@ static void test_bad_batches_change_nothing(void **state)
     assert_answer(&w, world_post(&w, fra_e1, "batches", "[1]"), 400, "bad_request");
     assert_answer(&w, world_post(&w, fra_e1, "batches", "{\"v\":2}"), 400, "bad_request");
     assert_answer(&w, world_post(&w, fra_e1, "batches", "{\"v\":1,\"stream\":\"X\"}"), 400, "");
-    assert_int_equal(heard.changes[MEMBER_OPENED], 0);
+    assert_int_equal(heard.changes[REPORT_OPENED], 0);
     world_clear(&w);
 }
 
@@ -331,7 +331,7 @@ static void test_long_labels_and_annotations_are_truncated(void **state)
 {
     struct world w;
     struct buf row;
-    struct member *m;
+    struct report *report;
     struct str v;
 
     (void)state;
@@ -350,32 +350,32 @@ static void test_long_labels_and_annotations_are_truncated(void **state)
     buf_add_fmt(&row, "\"}}");
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 1, row.p, ""), 200,
                   "\"cursor\":1");
-    m = world_member(&w, UUID_A, 7);
-    assert_str_eq(labels_get(m->s.labels, STR("severity")), "critical");
-    assert_int_equal(m->s.labels.n, MEMBER_LABELS_MAX + 1); /* Plus the site label. */
-    v = labels_get(m->s.labels, STR("a"));
-    assert_true(v.n <= MEMBER_LABEL_MAX && str_ends(v, STR("é…")));
-    v = labels_get(m->s.annotations, STR("x"));
-    assert_int_equal(v.n, MEMBER_ANNOTATION_MAX);
+    report = world_report(&w, UUID_A, 7);
+    assert_str_eq(labels_get(report->s.labels, STR("severity")), "critical");
+    assert_int_equal(report->s.labels.n, REPORT_LABELS_MAX + 1); /* Plus the site label. */
+    v = labels_get(report->s.labels, STR("a"));
+    assert_true(v.n <= REPORT_LABEL_MAX && str_ends(v, STR("é…")));
+    v = labels_get(report->s.annotations, STR("x"));
+    assert_int_equal(v.n, REPORT_ANNOTATION_MAX);
     assert_true(world_metric(&w, "tocsin_global_texts_cut_total") > 100);
     buf_clear(&row);
     world_clear(&w);
 }
 
-static void test_number_of_members_is_limited(void **state)
+static void test_number_of_reports_is_limited(void **state)
 {
     struct world w;
 
     (void)state;
     world_init(&w);
-    world_global(&w)->context.limits.members_max = 1;
+    world_global(&w)->context.limits.reports_max = 1;
     (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, 2, 8, "firing"), 503, "too_many_members");
     assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, 2, 7, "resolved"), 200, "\"cursor\":2");
     world_clear(&w);
 }
 
-static void test_metrics_count_rows_streams_and_members(void **state)
+static void test_metrics_count_rows_streams_and_reports(void **state)
 {
     static const char *const want[] = {
         "tocsin_global_rows_total{result=\"applied\"} 1\n",
@@ -521,20 +521,20 @@ static void test_large_batch_is_applied_in_slices(void **state)
     for (uint64_t seq = 1; seq <= 1900; seq++)
         row_text(&rows, seq, seq, seq, "firing");
     storm = world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 2000, rows.p, "[1901,2000]");
-    assert_in_range(member_count(world_global(&w)), 1, 999);
+    assert_in_range(report_count(world_global(&w)), 1, 999);
     live = world_send_row(&w, ams_e1, UUID_B, 1, 7, "firing");
-    assert_non_null(world_member(&w, UUID_B, 7));
+    assert_non_null(world_report(&w, UUID_B, 7));
     while (world_status(&w, storm) == 0) {
         const struct stream *s = stream_find(world_global(&w), STR(UUID_A));
 
-        assert_int_equal(s->at.cursor < 1900 ? s->at.cursor : 1900, s->members_by_fp.n);
+        assert_int_equal(s->at.cursor < 1900 ? s->at.cursor : 1900, s->reports_by_fp.n);
         world_commit(&w);
         slices++;
         assert_int_equal(world_status(&w, live), 200);
     }
     assert_true(slices > 2);
     assert_answer(&w, storm, 200, "\"cursor\":2000");
-    assert_int_equal(member_count(world_global(&w)), 1901);
+    assert_int_equal(report_count(world_global(&w)), 1901);
     /* If the client disconnects, the rows that were already applied are kept. */
     storm = world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 1, 1900, rows.p, "");
     world_step(&w, &(struct engine_input){.kind = ENGINE_CLIENT_GONE, .request_id = storm});
@@ -547,25 +547,26 @@ static void test_large_batch_is_applied_in_slices(void **state)
     world_clear(&w);
 }
 
-static void keep_member(struct global *g UNUSED, struct member *m UNUSED, struct out *out UNUSED)
+static void keep_report(struct global *g UNUSED, struct report *report UNUSED,
+                        struct out *out UNUSED)
 {
 }
 
-/* This test disables the eviction of resolved members, so they accumulate. */
-static void test_number_of_resolved_members_is_limited(void **state)
+/* This test disables the eviction of resolved reports, so they accumulate. */
+static void test_number_of_resolved_reports_is_limited(void **state)
 {
     struct world w;
     uint64_t seq = 2;
 
     (void)state;
     world_init(&w);
-    world_global(&w)->context.limits.members_max = 1;
-    test_events.drop_member = keep_member;
+    world_global(&w)->context.limits.reports_max = 1;
+    test_events.drop_report = keep_report;
     (void)world_send_row(&w, fra_e1, UUID_A, 1, 1, "firing");
     while (seq < 2 * (uint64_t)BATCH_ROWS_MAX &&
            world_status(&w, world_send_row(&w, fra_e1, UUID_A, seq, seq, "resolved")) == 200)
         seq++;
-    assert_int_equal(member_count(world_global(&w)),
+    assert_int_equal(report_count(world_global(&w)),
                      2 + BATCH_ROWS_MAX + 1); /* Twice the limit, plus one batch. */
     assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, seq, seq, "resolved"), 503,
                   "too_many_members");
@@ -590,11 +591,11 @@ int main(void)
         cmocka_unit_test(test_wrong_identity_method_or_path_is_rejected),
         cmocka_unit_test(test_bad_batches_change_nothing),
         cmocka_unit_test(test_long_labels_and_annotations_are_truncated),
-        cmocka_unit_test(test_number_of_members_is_limited),
-        cmocka_unit_test(test_metrics_count_rows_streams_and_members),
+        cmocka_unit_test(test_number_of_reports_is_limited),
+        cmocka_unit_test(test_metrics_count_rows_streams_and_reports),
         cmocka_unit_test(test_batch_order_does_not_affect_the_result),
         cmocka_unit_test(test_confirmed_rows_survive_a_crash),
-        cmocka_unit_test(test_number_of_resolved_members_is_limited),
+        cmocka_unit_test(test_number_of_resolved_reports_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

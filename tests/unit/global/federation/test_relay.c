@@ -56,7 +56,7 @@ static void a_peer_relays_firing_suppression_and_resolve(void **state)
     assert_false(newest(&p->v[1])->resolved);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
     pair_run(p, SOON_MS);
-    assert_true(member_suppressed(TAILQ_FIRST(&stream_at_g2(p)->members)));
+    assert_true(report_suppressed(TAILQ_FIRST(&stream_at_g2(p)->reports)));
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 3, .state = "resolved");
     pair_run(p, SOON_MS);
     assert_true(newest(&p->v[1])->resolved);
@@ -118,7 +118,7 @@ static void the_alert_limit_postpones_relayed_alerts(void **state)
     struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
-    global_of_world(&p->v[1])->context.limits.members_max = 1;
+    global_of_world(&p->v[1])->context.limits.reports_max = 1;
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1, .fp = 1);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 2, .fp = 2);
     run_without_g2(p, 2);
@@ -126,7 +126,7 @@ static void the_alert_limit_postpones_relayed_alerts(void **state)
     assert_in_range(world_metric(&p->v[1], "tocsin_global_relays_deferred_total"), 1, 8);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 3, .fp = 1, .state = "resolved");
     run_without_g2(p, 2);
-    assert_non_null(member_find(stream_at_g2(p), 2));
+    assert_non_null(report_find(stream_at_g2(p), 2));
     pair_free(p);
 }
 

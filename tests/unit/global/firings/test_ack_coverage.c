@@ -160,7 +160,7 @@ static void rows_sent_ahead_of_the_backlog_are_covered(void **state)
     send_live_row(&w, 15);
     send_live_row(&w, 19);
     deliver_all(&w);
-    assert_int_equal(newest(&w)->members_n, 3);
+    assert_int_equal(newest(&w)->reports_n, 3);
     assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
     world_restart(&w);

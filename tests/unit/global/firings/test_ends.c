@@ -165,7 +165,7 @@ static void a_renewed_ack_survives_the_return_of_the_failed_edge(void **state UN
 
     setup(&w, 2);
     refire_at_first_edge(&w, false);
-    (void)incident_request(&w, world_member(&w, UUID_A, 1)->incident, "ack", "{}");
+    (void)incident_request(&w, world_report(&w, UUID_A, 1)->incident, "ack", "{}");
     advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     send_refire_batch(&w, fra_e2, UUID_B);
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
@@ -210,7 +210,7 @@ static void an_ack_stays_active_while_another_alert_keeps_firing(void **state)
     assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
     send_refire_batch(&w, fra_e1, UUID_A);
     advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
-    assert_string_equal(incident_state(world_member(&w, UUID_A, 1)->incident), "acknowledged");
+    assert_string_equal(incident_state(world_report(&w, UUID_A, 1)->incident), "acknowledged");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }

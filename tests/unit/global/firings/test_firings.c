@@ -137,17 +137,17 @@ static void an_alert_is_new_after_the_window_even_across_a_restart(void **state 
 /* The first edge keeps the start time of one replica, and the second edge takes the other's. */
 static void a_gap_in_doubt_does_not_contradict_another_edge(void **state UNUSED)
 {
-    const struct member *other;
+    const struct report *other;
 
     run(MS_PER_MIN);
     SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
-    other = world_member(&w, UUID_B, 1);
+    other = world_report(&w, UUID_B, 1);
     resolve(1, true);
     run(2 * MS_PER_S);
     alerts[1].episode = seq + 1;
     alerts[1].starts_wall_ms = w.now.wall_ms;
     send_row(1, true, ",\"first_episode\":1,\"gap_ms\":2000,\"gap_in_doubt\":true");
-    assert_false(member_is_contradicted(other));
+    assert_false(report_is_contradicted(other));
 }
 
 static void a_link_covers_only_the_firings_of_its_own_page(void **state UNUSED)
@@ -306,7 +306,7 @@ static void the_backlog_of_an_older_edge_shows_a_long_gap(void **state UNUSED)
     (void)world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 2, row, "");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = w.now.wall_ms - MS_PER_MIN,
                .first_seen_ms = w.now.wall_ms - MS_PER_MIN);
-    assert_int_equal(world_member(&w, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_report(&w, UUID_A, 1)->incident->generation, 2);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -20,7 +20,7 @@
 
 enum edge { FRA, FRA_PEER, AMS, EDGES };
 
-struct report {
+struct reported_row {
     enum edge at;
     unsigned host;
     const char *name, *service, *suppressed;
@@ -35,7 +35,7 @@ static void start(struct world *w, const char *config)
     world_init_config(w, "g1", config);
 }
 
-static void report(struct world *w, struct report r)
+static void report(struct world *w, struct reported_row r)
 {
     const struct peer peers[] = {fra_e1, fra_e2, ams_e1};
     const char *const uuids[] = {UUID_A, UUID_B, UUID_C};
@@ -60,7 +60,7 @@ static void report(struct world *w, struct report r)
                   200, "");
 }
 
-#define REPORT(w, ...) report((w), (struct report){__VA_ARGS__})
+#define REPORT(w, ...) report((w), (struct reported_row){__VA_ARGS__})
 #define SILENCED .suppressed = "silence:1"
 
 static void run_with_status(struct world *w, int seconds, int status)

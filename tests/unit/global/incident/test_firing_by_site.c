@@ -1,5 +1,5 @@
 /* Tests the index of the alerts that keep an incident open by comparing it with a scan of all
- * members. */
+ * reports. */
 #include "global/core/incident/incident.h"
 #include "global/core/sites/reported_alerts.h"
 #include "tests/lib/test.h"
@@ -8,26 +8,26 @@
 #include "global/core/incident/firing_by_site.h"
 
 #define SITES 5
-#define MEMBERS 40
+#define REPORTS 40
 
 static void check_site(const struct incident *i, const struct site *site,
-                       const struct member *members)
+                       const struct report *reports)
 {
     size_t expected = 0, found = 0;
 
-    for (size_t k = 0; k < MEMBERS; k++)
-        expected += members[k].held && members[k].stream->site == site;
-    for (const struct member *m = firing_index_first(i, site); m != NULL;
-         m = firing_index_next(m), found++)
-        assert_true(m->held && m->stream->site == site);
+    for (size_t k = 0; k < REPORTS; k++)
+        expected += reports[k].held && reports[k].stream->site == site;
+    for (const struct report *report = firing_index_first(i, site); report != NULL;
+         report = firing_index_next(report), found++)
+        assert_true(report->held && report->stream->site == site);
     assert_int_equal(found, expected);
 }
 
-static void the_index_lists_the_firing_members_of_each_site(void **state)
+static void the_index_lists_the_firing_reports_of_each_site(void **state)
 {
     static struct site sites[SITES];
     static struct stream streams[2 * SITES];
-    static struct member members[MEMBERS];
+    static struct report reports[REPORTS];
     static struct incident incident;
     struct rand r;
 
@@ -38,15 +38,15 @@ static void the_index_lists_the_firing_members_of_each_site(void **state)
         (void)snprintf(sites[k].name, sizeof(sites[k].name), "site%zu", k * 3 % SITES);
     for (size_t k = 0; k < ARRAY_SIZE(streams); k++)
         streams[k].site = &sites[k % SITES];
-    for (size_t k = 0; k < MEMBERS; k++)
-        members[k].stream = &streams[k % ARRAY_SIZE(streams)];
+    for (size_t k = 0; k < REPORTS; k++)
+        reports[k].stream = &streams[k % ARRAY_SIZE(streams)];
     for (int step = 0; step < 20000; step++) {
         /* Alternate between filling and emptying the sites. */
         bool held = rand_between(&r, 0, 9) < (step / 500 % 2 == 0 ? 7 : 1);
 
-        firing_index_set(&incident, &members[rand_between(&r, 0, MEMBERS - 1)], held);
+        firing_index_set(&incident, &reports[rand_between(&r, 0, REPORTS - 1)], held);
         for (size_t k = 0; k < SITES; k++)
-            check_site(&incident, &sites[k], members);
+            check_site(&incident, &sites[k], reports);
         for (size_t k = 1; k < incident.firing_sites.n; k++)
             assert_true(strcmp(incident.firing_sites.v[k - 1].site->name,
                                incident.firing_sites.v[k].site->name) < 0);
@@ -57,7 +57,7 @@ static void the_index_lists_the_firing_members_of_each_site(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_index_lists_the_firing_members_of_each_site),
+        cmocka_unit_test(the_index_lists_the_firing_reports_of_each_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,10 +33,10 @@ static void an_alert_newer_than_a_forced_resolve_stays_open(void **state)
                   "true");
     BOTH(&p, .seq = 2, .fp = 2, .episode = 2, .first_seen_ms = p.a.now.wall_ms + 1000);
     assert_int_equal(newest(&p.a)->generation, 2);
-    assert_int_equal(newest(&p.b)->members_n, 2);
+    assert_int_equal(newest(&p.b)->reports_n, 2);
     relay_both_ways(&p);
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
-    assert_int_equal(newest(&p.b)->members_n, 1);
+    assert_int_equal(newest(&p.b)->reports_n, 1);
     assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
     fail_over(&p);
     /* g1's page for the new incident was never accepted. */

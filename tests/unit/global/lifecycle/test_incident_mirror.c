@@ -276,9 +276,9 @@ static void nodes_converge_on_the_highest_generation(void **state)
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     assert_false(incident_acked(newest(&p.a)));
     assert_int_equal(world_metric(&p.a, "tocsin_global_incidents_open"), 1);
-    assert_int_equal(newest(&p.a)->members_n, 1);
+    assert_int_equal(newest(&p.a)->reports_n, 1);
     world_restart(&p.a);
-    assert_int_equal(newest(&p.a)->members_n, 1);
+    assert_int_equal(newest(&p.a)->reports_n, 1);
     pair_clear(&p);
 }
 
@@ -372,7 +372,7 @@ static void an_unpaged_incident_does_not_use_up_a_generation(void **state)
         relay_both_ways(&p);
         if (mirror_first)
             send_episode(&p.b, fra_e1, UUID_A, 3, true);
-        i = world_member(&p.b, UUID_A, 1)->incident;
+        i = world_report(&p.b, UUID_A, 1)->incident;
         assert_string_equal(i->id, newest(&p.a)->id);
         assert_string_equal(incident_state(i), "acknowledged");
         assert_int_equal(i->sites.n, 1);

@@ -384,12 +384,12 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
             (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
         ended_ms = w.now.wall_ms - (cases[n / 2].partitioned ? 5 * MS_PER_MIN : 0);
         send_alert_at(&w, fra_e1, UUID_A, 2, false, ended_ms);
-        i = world_member(&w, UUID_A, 1)->incident;
+        i = world_report(&w, UUID_A, 1)->incident;
         assert_int_equal(i->resolved, !stale_edge_returns);
         advance_with_duty(&w, ams_e1, UUID_C, 10000);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, ended_ms + cases[n / 2].pause_ms);
         tick(&w);
-        i = world_member(&w, UUID_C, 1)->incident;
+        i = world_report(&w, UUID_C, 1)->incident;
         assert_int_equal(i->generation, want);
         /* In the first case, the incident reopens after its resolved notification was due. */
         assert_int_equal(pages_to(&w, "http://pager/"), n < 2 ? 2 : want);
@@ -429,11 +429,11 @@ static void a_late_resolve_ends_the_ack_of_the_earlier_alert(void **state)
         assert_int_equal(pages_to(&w, "http://pager/"), 1);
         if (cases[n].ack_after)
             assert_answer(&w,
-                          incident_request(&w, world_member(&w, UUID_C, 1)->incident, "ack", "{}"),
+                          incident_request(&w, world_report(&w, UUID_C, 1)->incident, "ack", "{}"),
                           202, "\"cut_off\":[\"fra1\"]");
         send_alert_at(&w, fra_e1, UUID_A, 2, false, 1699990000000);
         tick(&w);
-        assert_int_equal(world_member(&w, UUID_C, 1)->incident->generation, cases[n].generation);
+        assert_int_equal(world_report(&w, UUID_C, 1)->incident->generation, cases[n].generation);
         assert_int_equal(pages_to(&w, "http://pager/"), cases[n].generation);
         world_clear(&w);
     }
@@ -490,7 +490,7 @@ static void a_forced_resolve_lasts_until_the_next_episode(void **state)
     world_clear(&w);
 }
 
-static void suppressed_members_do_not_page_or_affect_severity(void **state)
+static void suppressed_reports_do_not_page_or_affect_severity(void **state)
 {
     struct world w;
 
@@ -641,7 +641,7 @@ static void a_partially_readable_row_is_skipped_entirely(void **state)
     world_clear(&w);
 }
 
-static void purging_an_incident_deletes_its_rows_and_members(void **state)
+static void purging_an_incident_deletes_its_rows_and_reports(void **state)
 {
     struct world w;
 
@@ -659,22 +659,22 @@ static void purging_an_incident_deletes_its_rows_and_members(void **state)
     assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->title, "B");
     assert_int_equal(count_rows(&w, GLOBAL_ROW_INCIDENT), 1);
-    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 1);
-    assert_null(world_member(&w, UUID_A, 1));
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_REPORT), 1);
+    assert_null(world_report(&w, UUID_A, 1));
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .episode = 4);
     assert_int_equal(newest(&w)->generation, 2); /* The incident ID is not reused. */
     world_clear(&w);
 }
 
 /* Simulates an incident that never resolves and has a label that differs in every alert. */
-static void resolved_members_are_evicted_from_an_open_incident(void **state)
+static void resolved_reports_are_evicted_from_an_open_incident(void **state)
 {
     const struct mirror *own_mirror;
     struct world w;
 
     (void)state;
     setup(&w);
-    global_of_world(&w)->context.limits.members_max = 8;
+    global_of_world(&w)->context.limits.reports_max = 8;
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     SEND_ALERT(&w, ams_e1, UUID_C, .seq = 1, .fp = 50);
     SEND_ALERT(&w, ams_e1, UUID_C, .seq = 2, .fp = 50, .state = "resolved");
@@ -686,30 +686,30 @@ static void resolved_members_are_evicted_from_an_open_incident(void **state)
                       200, "");
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .state = "resolved");
     }
-    assert_true(member_count(global_of_world(&w)) <= 6);
+    assert_true(report_count(global_of_world(&w)) <= 6);
     assert_true(world_metric(&w, "tocsin_global_members_forgotten_total") > 20);
     assert_int_equal(count(&w), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
-    assert_non_null(world_member(&w, UUID_A, 1)); /* Kept because it is firing. */
-    /* Evicted although it was the only member from its site. */
-    assert_null(world_member(&w, UUID_C, 50));
+    assert_non_null(world_report(&w, UUID_A, 1)); /* Kept because it is firing. */
+    /* Evicted although it was the only report from its site. */
+    assert_null(world_report(&w, UUID_C, 50));
     /* Kept because it contradicts another edge's report. */
-    assert_non_null(world_member(&w, UUID_A, 60));
+    assert_non_null(world_report(&w, UUID_A, 60));
     own_mirror = mirror_find(global_of_world(&w), STR("g1"),
-                             incident_id(world_member(&w, UUID_A, 1)->incident));
+                             incident_id(world_report(&w, UUID_A, 1)->incident));
     assert_int_equal(own_mirror->sites_n, 2); /* The mirror is still addressed to ams1. */
     world_restart(&w);
-    assert_int_equal(member_count(global_of_world(&w)), count_rows(&w, GLOBAL_ROW_MEMBER));
+    assert_int_equal(report_count(global_of_world(&w)), count_rows(&w, GLOBAL_ROW_REPORT));
     world_clear(&w);
 }
 
-static void a_full_member_table_accepts_alerts_after_a_resolve(void **state)
+static void a_full_report_table_accepts_alerts_after_a_resolve(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w);
-    global_of_world(&w)->context.limits.members_max = 4;
+    global_of_world(&w)->context.limits.reports_max = 4;
     for (uint64_t n = 1; n <= 4; n++)
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n);
     assert_answer(&w, send_alert_row(&w, fra_e1, UUID_A, (struct test_alert){.seq = 5, .fp = 5}),
@@ -717,14 +717,14 @@ static void a_full_member_table_accepts_alerts_after_a_resolve(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .state = "resolved");
     assert_answer(&w, send_alert_row(&w, fra_e1, UUID_A, (struct test_alert){.seq = 6, .fp = 5}),
                   200, "");
-    assert_null(world_member(&w, UUID_A, 3));
+    assert_null(world_report(&w, UUID_A, 3));
     /* A resolve for an unknown alert is accepted even when the table is full, because it may
      * precede the rows that free up space. */
     assert_answer(&w,
                   send_alert_row(&w, fra_e1, UUID_A,
                                  (struct test_alert){.seq = 7, .fp = 6, .state = "resolved"}),
                   200, "");
-    assert_int_equal(member_count(global_of_world(&w)), 4);
+    assert_int_equal(report_count(global_of_world(&w)), 4);
     world_clear(&w);
 }
 
@@ -744,14 +744,14 @@ static void a_dead_edge_does_not_prevent_a_purge(void **state)
     advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->title, "TocsinEdgeMissing fra1/e1");
-    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 2); /* M10: both reports are tombstones. */
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_REPORT), 2); /* M10: both reports are tombstones. */
     /* The key is kept because other nodes may still have the incident. */
     assert_int_equal(dedup_count(global_of_world(&w)), 2);
     advance_with_duty(&w, fra_e2, UUID_B, 25 * MS_PER_H);
     assert_int_equal(dedup_count(global_of_world(&w)), 1);
     w.now.wall_ms += 60 * MS_PER_DAY;
     advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
-    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 0);
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_REPORT), 0);
     /* The crashed edge returns and reports the alert as firing. */
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2);
     assert_false(newest(&w)->resolved);
@@ -824,8 +824,8 @@ static void a_long_timeline_keeps_its_milestones_and_last_entries(void **state)
 }
 
 /* After a reload, the alerts belong to other teams, so their new episodes join other incidents. The
- * original incident must not stay open without members. */
-static void an_incident_without_members_is_resolved(void **state)
+ * original incident must not stay open without reports. */
+static void an_incident_without_reports_is_resolved(void **state)
 {
     struct world w;
     struct engine_input in = {.kind = ENGINE_CONFIG};
@@ -885,9 +885,9 @@ static void the_oldest_resolved_incidents_are_evicted_at_the_limit(void **state)
     }
     assert_true(count(&w) >= 63);
     i = incident_first(global_of_world(&w));
-    assert_ptr_equal(i, world_member(&w, UUID_A, 1)->incident);
-    assert_null(world_member(&w, UUID_A, 2));
-    assert_non_null(world_member(&w, UUID_A, 198));
+    assert_ptr_equal(i, world_report(&w, UUID_A, 1)->incident);
+    assert_null(world_report(&w, UUID_A, 2));
+    assert_non_null(world_report(&w, UUID_A, 198));
     world_clear(&w);
 }
 
@@ -928,19 +928,19 @@ int main(void)
         cmocka_unit_test(a_returning_edge_does_not_page_for_a_resolved_alert),
         cmocka_unit_test(an_ack_stays_active_while_any_alert_fires),
         cmocka_unit_test(a_forced_resolve_lasts_until_the_next_episode),
-        cmocka_unit_test(suppressed_members_do_not_page_or_affect_severity),
+        cmocka_unit_test(suppressed_reports_do_not_page_or_affect_severity),
         cmocka_unit_test(an_expiring_certificate_opens_an_incident),
         cmocka_unit_test(a_silent_site_opens_an_incident_until_it_reconnects),
         cmocka_unit_test(an_incident_with_a_corrupt_row_is_paged_again),
         cmocka_unit_test(a_partially_readable_row_is_skipped_entirely),
-        cmocka_unit_test(purging_an_incident_deletes_its_rows_and_members),
-        cmocka_unit_test(resolved_members_are_evicted_from_an_open_incident),
-        cmocka_unit_test(a_full_member_table_accepts_alerts_after_a_resolve),
+        cmocka_unit_test(purging_an_incident_deletes_its_rows_and_reports),
+        cmocka_unit_test(resolved_reports_are_evicted_from_an_open_incident),
+        cmocka_unit_test(a_full_report_table_accepts_alerts_after_a_resolve),
         cmocka_unit_test(a_dead_edge_does_not_prevent_a_purge),
         cmocka_unit_test(a_replacement_edge_resolves_an_earlier_firing),
         cmocka_unit_test(the_timeline_length_is_limited),
         cmocka_unit_test(a_long_timeline_keeps_its_milestones_and_last_entries),
-        cmocka_unit_test(an_incident_without_members_is_resolved),
+        cmocka_unit_test(an_incident_without_reports_is_resolved),
         cmocka_unit_test(incidents_are_ordered_by_age_after_a_restart),
         cmocka_unit_test(the_oldest_resolved_incidents_are_evicted_at_the_limit),
     };

@@ -20,7 +20,7 @@ static void resolve_at(struct world *w, struct peer peer, const char *uuid, int6
 
 static struct incident *incident_of_alert(struct world *w)
 {
-    return world_member(w, UUID_A, 1)->incident;
+    return world_report(w, UUID_A, 1)->incident;
 }
 
 static const struct mirror *own_mirror(struct world *w)
@@ -39,7 +39,7 @@ static void escalation_continues_if_the_only_edge_with_the_alert_dies(void **sta
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     advance_with_duty(&w, fra_e2, UUID_B, 130 * MS_PER_S);
-    assert_true(member_stale(world_member(&w, UUID_A, 1)));
+    assert_true(report_stale(world_report(&w, UUID_A, 1)));
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -88,9 +88,9 @@ static void a_late_resolve_at_another_node_applies_only_to_earlier_firings(void 
         advance(&b, 100 * MS_PER_S);
         resolve_at(&a, ams_e1, UUID_A, ends_ms);
         relay_mirror(&b, own_mirror(&a));
-        assert_int_equal(world_member(&b, UUID_B, 1)->incident->resolved, !refired);
+        assert_int_equal(world_report(&b, UUID_B, 1)->incident->resolved, !refired);
         if (!refired) /* A third node may learn of the resolve only from g2. */
-            assert_int_equal(world_member(&b, UUID_B, 1)->incident->ended_wall_ms, ends_ms);
+            assert_int_equal(world_report(&b, UUID_B, 1)->incident->ended_wall_ms, ends_ms);
         world_clear(&a);
         world_clear(&b);
     }
@@ -187,7 +187,7 @@ static void a_late_ack_does_not_cover_a_firing_after_a_long_pause(void **state U
     SEND_ALERT(&a, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = a.now.wall_ms);
     relay_mirror(&a, own_mirror(&b));
     advance_with_duty(&a, fra_e1, UUID_A, 20 * MS_PER_S);
-    assert_int_equal(world_member(&a, UUID_B, 1)->incident->generation, 2);
+    assert_int_equal(world_report(&a, UUID_B, 1)->incident->generation, 2);
     assert_int_equal(pages_to(&a, "http://pager/"), 2);
     world_clear(&a);
     world_clear(&b);

@@ -49,7 +49,7 @@ static void the_owner_follows_the_configuration(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(count(&w), 1);
-    assert_int_equal(newest(&w)->members_n, 2);
+    assert_int_equal(newest(&w)->reports_n, 2);
     reload(&w, RENAMED);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_string_equal(newest(&w)->team_name, "base");

@@ -107,15 +107,15 @@ static void resolved_alerts_leave_an_open_incident_after_the_retention(void **st
     i = newest(&w);
     advance_with_duty(&w, fra_e1, UUID_A, 55 * MS_PER_MIN);
     (void)incident_request(&w, i, "ack", "");
-    assert_int_equal(i->members_n, PODS);
+    assert_int_equal(i->reports_n, PODS);
     send_pod(&w, &seq, PODS + 1, true);
     pages = i->messages.n;
     advance_with_duty(&w, fra_e1, UUID_A, 16 * MS_PER_MIN);
-    assert_int_equal(i->members_n, 2);
+    assert_int_equal(i->reports_n, 2);
     assert_true(incident_acked(i));
     assert_int_equal(i->messages.n, pages);
     world_restart(&w);
-    assert_int_equal(member_count(global_of_world(&w)), 2);
+    assert_int_equal(report_count(global_of_world(&w)), 2);
     world_clear(&w);
 }
 
@@ -199,11 +199,11 @@ static void edges_share_the_strings_of_an_alert_while_they_agree(void **state)
     world_init_config(&w, "g1", ONE_NODE_CONFIG);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
-    assert_ptr_equal(world_member(&w, UUID_A, 1)->texts, world_member(&w, UUID_B, 1)->texts);
+    assert_ptr_equal(world_report(&w, UUID_A, 1)->texts, world_report(&w, UUID_B, 1)->texts);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1b9c");
-    assert_str_eq(world_member(&w, UUID_A, 1)->s.suppressed, "silence:1b9c");
-    assert_str_eq(world_member(&w, UUID_B, 1)->s.suppressed, "");
-    assert_str_eq(member_site(world_member(&w, UUID_B, 1)), "fra1");
+    assert_str_eq(world_report(&w, UUID_A, 1)->s.suppressed, "silence:1b9c");
+    assert_str_eq(world_report(&w, UUID_B, 1)->s.suppressed, "");
+    assert_str_eq(report_site(world_report(&w, UUID_B, 1)), "fra1");
     world_clear(&w);
 }
 

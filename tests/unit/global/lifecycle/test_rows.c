@@ -8,7 +8,7 @@
 #define STREAM_ROW \
     "{\"site\":\"fra1\",\"group\":\"main\",\"node\":\"e1\",\"epoch\":2,\"cursor\":40," \
     "\"live\":[50,60],\"silent\":true,\"silence_order\":3}"
-#define MEMBER_HEAD \
+#define REPORT_HEAD \
     "{\"epoch\":2,\"seq\":39,\"episode\":7,\"state\":\"firing\",\"reason\":\"open\"," \
     "\"suppressed\":\"silence:1\",\"labels\":{\"alertname\":\"Disk \\u003cfull\\u003e\"," \
     "\"site\":\"fra1\"},\"annotations\":{\"summary\":\"90 %\"},\"generator_url\":\"http://p/\"," \
@@ -96,8 +96,8 @@ static int64_t write_all(struct engine *e, const struct engine_input *in, struct
     (void)in;
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         stream_put(s, out);
-    for (struct member *m = member_first(g); m != NULL; m = member_next(m))
-        member_put(g, m, out);
+    for (struct report *report = report_first(g); report != NULL; report = report_next(report))
+        report_put(g, report, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         i->row_hash = 0;
         incident_put(g, i, out);
@@ -159,8 +159,8 @@ static const char *id_of(uint64_t generation, char id[INCIDENT_ID_N + 1])
 
 static void rows_are_written_as_they_were_read(void **state)
 {
-    static const char *const members[] = {MEMBER_HEAD "}",
-                                          MEMBER_HEAD ",\"joined_epoch\":1,\"joined_episode\":4}"};
+    static const char *const reports[] = {REPORT_HEAD "}",
+                                          REPORT_HEAD ",\"joined_epoch\":1,\"joined_episode\":4}"};
     char one[INCIDENT_ID_N + 1], two[INCIDENT_ID_N + 1], key[64];
     struct engine_output o;
     struct world w;
@@ -169,18 +169,18 @@ static void rows_are_written_as_they_were_read(void **state)
     world_init_config(&w, "g1", TWO_NODE_CONFIG);
     restore(&w, GLOBAL_ROW_SITE, "fra1", SITE_ROW);
     restore(&w, GLOBAL_ROW_STREAM, UUID_A, STREAM_ROW);
-    for (size_t n = 0; n < ARRAY_SIZE(members); n++) {
+    for (size_t n = 0; n < ARRAY_SIZE(reports); n++) {
         (void)snprintf(key, sizeof(key), UUID_A " %016zx", n);
-        restore(&w, GLOBAL_ROW_MEMBER, key, members[n]);
+        restore(&w, GLOBAL_ROW_REPORT, key, reports[n]);
     }
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(1, one), MINIMAL_ROW("1"));
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, two), full);
     facts_page_in_doubt(&newest(&w)->step_pages.v[2]); /* This flag is replicated but not stored. */
     o = rewrite_rows(&w);
     assert_written(&o, GLOBAL_ROW_STREAM, UUID_A, STREAM_ROW);
-    for (size_t n = 0; n < ARRAY_SIZE(members); n++) {
+    for (size_t n = 0; n < ARRAY_SIZE(reports); n++) {
         (void)snprintf(key, sizeof(key), UUID_A " %016zx", n);
-        assert_written(&o, GLOBAL_ROW_MEMBER, key, members[n]);
+        assert_written(&o, GLOBAL_ROW_REPORT, key, reports[n]);
     }
     assert_written(&o, GLOBAL_ROW_INCIDENT, one, MINIMAL_ROW("1"));
     /* The outlived ack implies an End fact. */

@@ -163,7 +163,7 @@ static void an_outdated_alert_of_a_returning_edge_pages_no_one(void **state UNUS
     report(fra_e2, UUID_B, 2, "resolved", "timeout", return_with_outdated_alert());
     run_with_both_edges(20);
     assert_int_equal(pages_to(&g1, "http://pager/"), 1);
-    assert_null(world_member(&g1, UUID_A, 1));
+    assert_null(world_report(&g1, UUID_A, 1));
 }
 
 static void an_alert_that_keeps_firing_at_a_returning_edge_pages(void **state UNUSED)

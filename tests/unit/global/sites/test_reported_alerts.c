@@ -1,4 +1,4 @@
-/* Tests how members change with incoming rows, and when a member of a silent stream stops keeping
+/* Tests how reports change with incoming rows, and when a report of a silent stream stops keeping
  * its incident open. */
 #include "global/core/state_digest.h"
 #include "tests/unit/global/fixture.h"
@@ -17,20 +17,20 @@ static void test_each_row_reports_the_expected_change(void **state)
 {
     static const struct {
         const char *fields;
-        enum member_change want;
+        enum report_change want;
     } cases[] = {
-        {"\"episode\":1,\"state\":\"firing\"", MEMBER_OPENED},
-        {"\"episode\":1,\"state\":\"firing\",\"reason\":\"refresh\"", MEMBER_REFRESHED},
-        {"\"episode\":1,\"state\":\"firing\",\"suppressed\":\"silence:x\"", MEMBER_SUPPRESSED},
-        {"\"episode\":1,\"state\":\"firing\"", MEMBER_UNSUPPRESSED},
-        {"\"episode\":1,\"state\":\"resolved\"", MEMBER_RESOLVED},
-        {"\"episode\":1,\"state\":\"resolved\"", MEMBER_REFRESHED},
-        {"\"episode\":7,\"state\":\"firing\"", MEMBER_OPENED},
+        {"\"episode\":1,\"state\":\"firing\"", REPORT_OPENED},
+        {"\"episode\":1,\"state\":\"firing\",\"reason\":\"refresh\"", REPORT_REFRESHED},
+        {"\"episode\":1,\"state\":\"firing\",\"suppressed\":\"silence:x\"", REPORT_SUPPRESSED},
+        {"\"episode\":1,\"state\":\"firing\"", REPORT_UNSUPPRESSED},
+        {"\"episode\":1,\"state\":\"resolved\"", REPORT_RESOLVED},
+        {"\"episode\":1,\"state\":\"resolved\"", REPORT_REFRESHED},
+        {"\"episode\":7,\"state\":\"firing\"", REPORT_OPENED},
         /* The resolve in between was skipped. */
-        {"\"episode\":8,\"state\":\"firing\"", MEMBER_OPENED},
-        {"\"episode\":8,\"state\":\"resolved\"", MEMBER_RESOLVED},
+        {"\"episode\":8,\"state\":\"firing\"", REPORT_OPENED},
+        {"\"episode\":8,\"state\":\"resolved\"", REPORT_RESOLVED},
         /* The start of this episode was never received. */
-        {"\"episode\":10,\"state\":\"resolved\"", MEMBER_RESOLVED},
+        {"\"episode\":10,\"state\":\"resolved\"", REPORT_RESOLVED},
     };
     struct world w;
 
@@ -63,9 +63,9 @@ static void keep_second_alive(struct world *w, int64_t until_mono_ms, uint64_t h
 
 static bool keeps_incident_open(struct world *w)
 {
-    struct member *m = world_member(w, UUID_A, 7);
+    struct report *report = world_report(w, UUID_A, 7);
 
-    return m->holds_open;
+    return report->holds_open;
 }
 
 static void test_dead_stream_is_released_by_a_later_resolve(void **state)
@@ -82,14 +82,14 @@ static void test_dead_stream_is_released_by_a_later_resolve(void **state)
     assert_true(keeps_incident_open(&w)); /* The first edge may still be alive. */
     keep_second_alive(&w, t + 90000, 2);
     assert_false(keeps_incident_open(&w));
-    assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
+    assert_int_equal(heard.changes[REPORT_RELEASED], 1);
     world_restart(&w);
     keep_second_alive(&w, t + 90500, 2);
     assert_false(keeps_incident_open(&w));
     /* The first edge reconnects, so its report counts again. */
     (void)world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     assert_true(keeps_incident_open(&w));
-    assert_int_equal(heard.changes[MEMBER_HELD], 1);
+    assert_int_equal(heard.changes[REPORT_HELD], 1);
     world_clear(&w);
 }
 
@@ -105,7 +105,7 @@ static void test_resolve_releases_an_already_silent_stream(void **state)
     assert_true(keeps_incident_open(&w));
     (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     assert_false(keeps_incident_open(&w));
-    assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
+    assert_int_equal(heard.changes[REPORT_RELEASED], 1);
     world_clear(&w);
 }
 
@@ -127,7 +127,7 @@ static void test_only_the_final_state_of_a_batch_releases(void **state)
     assert_answer(&w, world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 2, 5, rows.p, ""), 200,
                   "cursor");
     buf_clear(&rows);
-    assert_int_equal(heard.changes[MEMBER_RELEASED], 0);
+    assert_int_equal(heard.changes[REPORT_RELEASED], 0);
     assert_true(keeps_incident_open(&w));
     (void)world_send_row(&w, fra_e2, UUID_B, 6, 7, "resolved");
     assert_false(keeps_incident_open(&w));
@@ -151,12 +151,12 @@ static void test_only_the_final_state_of_a_backlog_releases(void **state)
     assert_true(keeps_incident_open(&w));
     (void)world_send_row(&w, fra_e2, UUID_B, 4, 7, "resolved");
     assert_false(keeps_incident_open(&w));
-    assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
+    assert_int_equal(heard.changes[REPORT_RELEASED], 1);
     world_clear(&w);
 }
 
-/* A member stays released even if the edge that reported the resolve restarts or goes silent. */
-static void test_a_released_member_stays_released(void **state)
+/* A report stays released even if the edge that reported the resolve restarts or goes silent. */
+static void test_a_released_report_stays_released(void **state)
 {
     struct world w;
 
@@ -177,7 +177,7 @@ static void test_a_released_member_stays_released(void **state)
         world_restart(&w);
         assert_false(keeps_incident_open(&w));
     }
-    assert_int_equal(heard.changes[MEMBER_HELD], 0);
+    assert_int_equal(heard.changes[REPORT_HELD], 0);
     (void)world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     assert_true(keeps_incident_open(&w));
     world_clear(&w);
@@ -197,7 +197,7 @@ static void test_an_earlier_resolve_does_not_release(void **state)
     world_run_to(&w, t + 10000);
     (void)world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     keep_second_alive(&w, t + 300000, 2);
-    assert_true(world_member(&w, UUID_A, 7)->stream->silent);
+    assert_true(world_report(&w, UUID_A, 7)->stream->silent);
     assert_true(keeps_incident_open(&w));
     world_restart(&w);
     keep_second_alive(&w, t + 600000, 2);
@@ -261,7 +261,7 @@ static void test_stream_without_the_alert_releases_nothing(void **state)
 }
 
 /* The edge loses its database and reconnects with a new stream. */
-static void test_new_stream_of_the_same_edge_releases_old_members(void **state)
+static void test_new_stream_of_the_same_edge_releases_old_reports(void **state)
 {
     struct world w;
 
@@ -277,15 +277,15 @@ static void test_new_stream_of_the_same_edge_releases_old_members(void **state)
     (void)world_heartbeat(&w, fra_e1, UUID_C, 1, "");
     assert_false(keeps_incident_open(&w));
     /* The new stream also reports alert 8 as firing. */
-    assert_true(world_member(&w, UUID_A, 8)->holds_open);
+    assert_true(world_report(&w, UUID_A, 8)->holds_open);
     world_clear(&w);
 }
 
-static void test_members_are_restored_after_a_restart(void **state)
+static void test_reports_are_restored_after_a_restart(void **state)
 {
     struct world w;
     uint64_t digest;
-    struct member *m;
+    struct report *report;
 
     (void)state;
     world_init(&w);
@@ -297,32 +297,32 @@ static void test_members_are_restored_after_a_restart(void **state)
     digest = global_digest_alerts(world_global(&w));
     world_restart(&w);
     assert_true(global_digest_alerts(world_global(&w)) == digest);
-    m = world_member(&w, UUID_A, 7);
-    assert_str_eq(m->s.generator_url, "http://x/?a=b&c");
-    assert_str_eq(labels_get(m->s.annotations, STR("s")), "t");
-    assert_int_equal(m->s.transitions, 3);
-    assert_int_equal(m->s.first_seen_wall_ms, 6);
-    assert_true(m->holds_open);
+    report = world_report(&w, UUID_A, 7);
+    assert_str_eq(report->s.generator_url, "http://x/?a=b&c");
+    assert_str_eq(labels_get(report->s.annotations, STR("s")), "t");
+    assert_int_equal(report->s.transitions, 3);
+    assert_int_equal(report->s.first_seen_wall_ms, 6);
+    assert_true(report->holds_open);
     world_clear(&w);
 }
 
-static void test_orphaned_members_are_deleted_after_an_hour(void **state)
+static void test_orphaned_reports_are_deleted_after_an_hour(void **state)
 {
     struct world w;
 
     (void)state;
     world_init(&w);
     (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "resolved");
-    world_run_to(&w, w.now.mono_ms + MEMBER_ORPHAN_MS - 1);
-    assert_non_null(world_member(&w, UUID_A, 7));
+    world_run_to(&w, w.now.mono_ms + REPORT_ORPHAN_MS - 1);
+    assert_non_null(world_report(&w, UUID_A, 7));
     world_run_to(&w, w.now.mono_ms + 1);
-    assert_null(world_member(&w, UUID_A, 7));
+    assert_null(world_report(&w, UUID_A, 7));
     (void)world_send_row(&w, fra_e1, UUID_A, 2, 8, "resolved");
     world_restart(&w);
-    world_run_to(&w, w.now.mono_ms + MEMBER_ORPHAN_MS);
-    assert_null(world_member(&w, UUID_A, 8));
+    world_run_to(&w, w.now.mono_ms + REPORT_ORPHAN_MS);
+    assert_null(world_report(&w, UUID_A, 8));
     world_restart(&w);
-    assert_int_equal(member_count(world_global(&w)), 0);
+    assert_int_equal(report_count(world_global(&w)), 0);
     world_clear(&w);
 }
 
@@ -338,8 +338,8 @@ static void test_damaged_rows_are_skipped(void **state)
         {GLOBAL_ROW_STREAM, UUID_B, "{\"site\":\"x\"}"},
         {GLOBAL_ROW_STREAM, UUID_C,
          "{\"site\":\"a\",\"group\":\"main\",\"node\":\"n\",\"cursor\":5,\"live\":[3,4]}"},
-        {GLOBAL_ROW_MEMBER, UUID_C " 0000000000000007", "{}"},
-        {GLOBAL_ROW_MEMBER, UUID_A " 0000000000000009", "{\"seq\":1}"},
+        {GLOBAL_ROW_REPORT, UUID_C " 0000000000000007", "{}"},
+        {GLOBAL_ROW_REPORT, UUID_A " 0000000000000009", "{\"seq\":1}"},
         {GLOBAL_ROW_MIRROR, "x", "{}"},
         {99, "x", "{}"},
     };
@@ -373,14 +373,14 @@ int main(void)
         cmocka_unit_test(test_resolve_releases_an_already_silent_stream),
         cmocka_unit_test(test_only_the_final_state_of_a_batch_releases),
         cmocka_unit_test(test_only_the_final_state_of_a_backlog_releases),
-        cmocka_unit_test(test_a_released_member_stays_released),
+        cmocka_unit_test(test_a_released_report_stays_released),
         cmocka_unit_test(test_an_earlier_resolve_does_not_release),
         cmocka_unit_test(test_a_pending_release_survives_a_restart),
         cmocka_unit_test(test_unsettled_stream_releases_nothing),
         cmocka_unit_test(test_stream_without_the_alert_releases_nothing),
-        cmocka_unit_test(test_new_stream_of_the_same_edge_releases_old_members),
-        cmocka_unit_test(test_members_are_restored_after_a_restart),
-        cmocka_unit_test(test_orphaned_members_are_deleted_after_an_hour),
+        cmocka_unit_test(test_new_stream_of_the_same_edge_releases_old_reports),
+        cmocka_unit_test(test_reports_are_restored_after_a_restart),
+        cmocka_unit_test(test_orphaned_reports_are_deleted_after_an_hour),
         cmocka_unit_test(test_damaged_rows_are_skipped),
     };
 

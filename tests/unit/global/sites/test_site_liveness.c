@@ -94,19 +94,19 @@ static void test_suspended_node_does_not_declare_sites_silent(void **state)
 }
 
 /* A silent site does not resolve its alerts. */
-static void test_members_of_a_silent_site_are_stale_but_not_resolved(void **state)
+static void test_reports_of_a_silent_site_are_stale_but_not_resolved(void **state)
 {
     struct world w;
 
     (void)state;
     world_init(&w);
     (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
-    assert_false(member_stale(world_member(&w, UUID_A, 7)));
+    assert_false(report_stale(world_report(&w, UUID_A, 7)));
     world_run_to(&w, w.now.mono_ms + 500000);
     assert_int_equal(heard.site_silent, 1);
-    assert_int_equal(heard.changes[MEMBER_RESOLVED] + heard.changes[MEMBER_RELEASED], 0);
-    assert_true(member_stale(world_member(&w, UUID_A, 7)));
-    assert_true(world_member(&w, UUID_A, 7)->holds_open);
+    assert_int_equal(heard.changes[REPORT_RESOLVED] + heard.changes[REPORT_RELEASED], 0);
+    assert_true(report_stale(world_report(&w, UUID_A, 7)));
+    assert_true(world_report(&w, UUID_A, 7)->holds_open);
     world_clear(&w);
 }
 
@@ -154,7 +154,7 @@ int main(void)
         cmocka_unit_test(test_one_live_stream_keeps_the_site_alive),
         cmocka_unit_test(test_restart_resets_the_silence_timer),
         cmocka_unit_test(test_suspended_node_does_not_declare_sites_silent),
-        cmocka_unit_test(test_members_of_a_silent_site_are_stale_but_not_resolved),
+        cmocka_unit_test(test_reports_of_a_silent_site_are_stale_but_not_resolved),
         cmocka_unit_test(test_number_of_streams_is_limited),
     };
 

@@ -96,7 +96,7 @@ static void an_alert_survives_the_eviction_of_its_stream(void **state)
             world_restart(&w);
     }
     assert_null(stream_find(global_of_world(&w), str_from(incarnation(0).uuid)));
-    assert_int_equal(member_count(global_of_world(&w)), 1);
+    assert_int_equal(report_count(global_of_world(&w)), 1);
     send_heartbeat(&w, fra_e1, incarnation(INCARNATIONS), 0, true);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     assert_int_equal(count(&w), 1);
@@ -189,7 +189,7 @@ static void an_edge_with_a_new_name_does_not_resolve_alerts(void **state)
         run_incarnation(&w, (struct peer){"fra1", name}, incarnation(n), true);
     }
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(member_count(global_of_world(&w)), 1);
+    assert_int_equal(report_count(global_of_world(&w)), 1);
     world_clear(&w);
 }
 
@@ -222,14 +222,14 @@ static void eviction_resolves_an_alert_only_if_the_resolve_came_last(void **stat
 }
 
 /* Every incarnation of the edge reports its firing alerts again, which would eventually fill the
- * member table. */
-static void alerts_of_old_streams_do_not_fill_the_member_table(void **state)
+ * report table. */
+static void alerts_of_old_streams_do_not_fill_the_report_table(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", ONE_NODE_CONFIG);
-    global_of_world(&w)->context.limits.members_max = 16;
+    global_of_world(&w)->context.limits.reports_max = 16;
     for (int n = 0; n < 40; n++) {
         for (uint64_t seq = 1; seq <= 3; seq++)
             assert_answer(&w,
@@ -253,7 +253,7 @@ static void a_full_table_accepts_alerts_once_the_old_stream_is_silent(void **sta
 
     (void)state;
     world_init_config(&w, "g1", ONE_NODE_CONFIG);
-    global_of_world(&w)->context.limits.members_max = 4;
+    global_of_world(&w)->context.limits.reports_max = 4;
     for (uint64_t seq = 1; seq <= 4; seq++)
         SEND_ALERT(&w, fra_e1, incarnation(0).uuid, .seq = seq, .fp = seq);
     t = w.now.mono_ms;
@@ -263,7 +263,7 @@ static void a_full_table_accepts_alerts_once_the_old_stream_is_silent(void **sta
         advance(&w, 5 * MS_PER_S);
         assert_true(w.now.mono_ms - t <= SILENT_AFTER_MS + 10 * MS_PER_S);
     }
-    assert_non_null(world_member(&w, incarnation(1).uuid, 1));
+    assert_non_null(world_report(&w, incarnation(1).uuid, 1));
     assert_string_equal(incident_state(newest(&w)), "triggered");
     world_clear(&w);
 }
@@ -278,7 +278,7 @@ int main(void)
         cmocka_unit_test(live_edges_are_accepted_up_to_the_live_stream_limit),
         cmocka_unit_test(an_edge_with_a_new_name_does_not_resolve_alerts),
         cmocka_unit_test(eviction_resolves_an_alert_only_if_the_resolve_came_last),
-        cmocka_unit_test(alerts_of_old_streams_do_not_fill_the_member_table),
+        cmocka_unit_test(alerts_of_old_streams_do_not_fill_the_report_table),
         cmocka_unit_test(a_full_table_accepts_alerts_once_the_old_stream_is_silent),
     };
 

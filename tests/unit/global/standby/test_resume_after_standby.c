@@ -307,7 +307,7 @@ static void the_teams_of_an_ack_are_counted_after_the_backlog(void **state UNUSE
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2,
                    .team = spans_teams ? "quiet" : "plat");
         advance(&w, MS_PER_S);
-        assert_int_equal(incident_acked(world_member(&w, UUID_A, 1)->incident), !spans_teams);
+        assert_int_equal(incident_acked(world_report(&w, UUID_A, 1)->incident), !spans_teams);
         assert_int_equal(pages_to(&w, "http://pager/"), spans_teams);
         world_clear(&w);
     }
@@ -490,7 +490,7 @@ static void a_generation_paged_on_standby_is_not_reused(void **state)
         200);
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2);
-    assert_int_equal(world_member(&w, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_report(&w, UUID_A, 1)->incident->generation, 2);
     world_clear(&w);
 }
 
@@ -555,9 +555,9 @@ static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
     SEND_ALERT(g2, fra_e1, UUID_A, .seq = 3, .episode = 3,
                .first_seen_ms = g1->now.wall_ms - MS_PER_S);
     pair_run(p, MS_PER_S);
-    assert_int_equal(world_member(g1, UUID_A, 1)->incident->generation, 2);
-    assert_int_equal(world_member(g1, UUID_A, 1)->incident->acks.n, 0);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g1, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_report(g1, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 0);
     pair_free(p);
 }
 
@@ -581,12 +581,12 @@ static void an_old_ack_does_not_cover_a_new_generation_through_a_silent_edge(voi
                .first_seen_ms = g1->now.wall_ms);
     grant(g1, fra_e1, UUID_A);
     pair_run(p, 5 * MS_PER_S);
-    assert_int_equal(world_member(g1, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_report(g1, UUID_A, 1)->incident->generation, 2);
     (void)world_heartbeat(g1, fra_e2, UUID_C, 0, "");
     relay(&through_e2, g1, g2, fra_e2, UUID_C);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->generation, 2);
-    assert_true(world_member(g2, UUID_A, 1)->stream->silent);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->generation, 2);
+    assert_true(world_report(g2, UUID_A, 1)->stream->silent);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 0);
     pair_free(p);
 }
 
@@ -619,11 +619,11 @@ static struct cluster_pair *reconnect_with_ack_on_previous_generation(uint64_t h
 
     (void)world_heartbeat(g2, fra_e1, UUID_A, high, "");
     assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("3")), 200);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->generation, 1);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 1);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->generation, 1);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 1);
     relay(&p->down[0], g1, g2, fra_e1, UUID_A);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->generation, 2);
-    assert_int_equal(world_member(g2, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->generation, 2);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 0);
 
     (void)send_alert_row(g2, fra_e1, UUID_A, refire);
     /* Run for 5 minutes, because the standby page delays the next step by 4 minutes. */
@@ -641,7 +641,7 @@ static void a_missing_earlier_row_does_not_delay_an_ack(void **state)
 
     (void)state;
     assert_int_equal(pages_to(g2, "http://pager/") + pages_to(g2, "http://lead/"), 0);
-    assert_string_equal(incident_state(world_member(g2, UUID_A, 1)->incident), "acknowledged");
+    assert_string_equal(incident_state(world_report(g2, UUID_A, 1)->incident), "acknowledged");
     pair_free(p);
 }
 
@@ -652,7 +652,7 @@ static void a_missing_later_row_delays_an_ack(void **state)
     struct world *g2 = &p->v[1];
 
     (void)state;
-    assert_string_equal(incident_state(world_member(g2, UUID_A, 1)->incident), "triggered");
+    assert_string_equal(incident_state(world_report(g2, UUID_A, 1)->incident), "triggered");
     assert_int_equal(pages_to(g2, "http://lead/"), 1);
     pair_free(p);
 }

@@ -1,8 +1,8 @@
-#include "global/core/sites/member_texts.h"
+#include "global/core/sites/report_texts.h"
 
 #include "global/core/sites/reported_alerts.h"
 
-struct member_texts {
+struct report_texts {
     size_t references;
     struct label labels[]; /* The labels and annotations, followed by the bytes of all strings. */
 };
@@ -63,9 +63,9 @@ static struct labels pack_labels(struct packer *p, struct labels l)
 }
 
 /* Copies the strings of `s` into a new block, and makes `s` point to the copies. */
-static struct member_texts *pack(struct member_state *s)
+static struct report_texts *pack(struct report_state *s)
 {
-    struct member_texts *t =
+    struct report_texts *t =
         xmalloc(sizeof(*t) + labels_bytes(s->labels) + labels_bytes(s->annotations) +
                 s->suppressed.n + s->reason.n + s->generator_url.n + 1);
     struct packer p = {.labels = t->labels,
@@ -80,7 +80,7 @@ static struct member_texts *pack(struct member_state *s)
     return t;
 }
 
-static struct member_texts *share(struct member_state *s, const struct member *with)
+static struct report_texts *share(struct report_state *s, const struct report *with)
 {
     with->texts->references++;
     s->labels = with->s.labels;
@@ -91,29 +91,30 @@ static struct member_texts *share(struct member_state *s, const struct member *w
     return with->texts;
 }
 
-static bool has_same_texts(const struct member *m, const struct member_state *s)
+static bool has_same_texts(const struct report *report, const struct report_state *s)
 {
-    if (m->texts == NULL || !str_eq(m->s.reason, s->reason) ||
-        !str_eq(m->s.suppressed, s->suppressed))
+    if (report->texts == NULL || !str_eq(report->s.reason, s->reason) ||
+        !str_eq(report->s.suppressed, s->suppressed))
         return false;
-    return str_eq(m->s.generator_url, s->generator_url) &&
-           labels_eq(m->s.annotations, s->annotations) && labels_eq(m->s.labels, s->labels);
+    return str_eq(report->s.generator_url, s->generator_url) &&
+           labels_eq(report->s.annotations, s->annotations) &&
+           labels_eq(report->s.labels, s->labels);
 }
 
-void member_copy_state(struct member *m, const struct member_state *state)
+void report_copy_state(struct report *report, const struct report_state *state)
 {
-    const struct member *same = member_next_report(m, NULL);
-    struct member_texts *old = m->texts;
-    struct member_state copy = *state;
+    const struct report *same = report_next_of_alert(report, NULL);
+    struct report_texts *old = report->texts;
+    struct report_state copy = *state;
 
     while (same != NULL && !has_same_texts(same, state))
-        same = member_next_report(m, same);
-    m->texts = same != NULL ? share(&copy, same) : pack(&copy);
-    m->s = copy;
-    member_texts_unref(old);
+        same = report_next_of_alert(report, same);
+    report->texts = same != NULL ? share(&copy, same) : pack(&copy);
+    report->s = copy;
+    report_texts_unref(old);
 }
 
-void member_texts_unref(struct member_texts *t)
+void report_texts_unref(struct report_texts *t)
 {
     if (t != NULL && --t->references == 0)
         free(t);
