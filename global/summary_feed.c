@@ -76,7 +76,7 @@ static void enqueue(struct summary_feed *f, struct str id, int64_t due_mono_ms)
 /* Summaries that have expired from the history are not written again. */
 static bool has_expired(const struct summary_feed *f, const struct incident *i)
 {
-    return i->resolved &&
+    return i->facts.resolved &&
            i->resolved_wall_ms < loop_now(f->loop).wall_ms - history_retention_ms(f->history);
 }
 

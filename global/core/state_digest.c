@@ -14,8 +14,9 @@ static uint64_t incident_digest(const struct global *g)
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         uint64_t h = fnv1a_64(FNV1A_64_BASIS, i->id, INCIDENT_ID_N);
 
-        h = hash_mix(h, i->resolved ? 1 : incident_acked(i) ? 2 : 3);
-        h = hash_mix(h, i->at.phase * 1000000 + i->at.round * 1000 + (unsigned)(i->at.step + 1));
+        h = hash_mix(h, i->facts.resolved ? 1 : incident_acked(i) ? 2 : 3);
+        h = hash_mix(h, i->facts.shared.at.phase * 1000000 + i->facts.shared.at.round * 1000 +
+                            (unsigned)(i->facts.shared.at.step + 1));
         sum += hash_mix(h, i->sites.n);
     }
     return sum;

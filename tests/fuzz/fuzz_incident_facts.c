@@ -18,7 +18,8 @@ static void check_echo(struct incident_facts *f, struct arena *a)
     facts_write_mirror(&w, f, FULL_BODY);
     assert(json_view_parse_object(json_end(&w), a, &o, NULL) == 0);
     assert(facts_read_mirror(o, again));
-    assert(again->acks.n == f->acks.n && again->ends.gaps == f->ends.gaps);
+    assert(again->shared.acks.n == f->shared.acks.n &&
+           again->shared.ends.gaps == f->shared.ends.gaps);
     assert(!message_facts_merge(&f->messages, &again->messages));
     assert((facts_merge(f, again, now) & (SHARED_STEP | SHARED_OWNER)) == 0);
     facts_clear(again);

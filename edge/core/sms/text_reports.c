@@ -58,7 +58,7 @@ bool standby_texts_add(struct standby_texts *l, const struct standby_text *text)
 static bool may_time_out(const struct edge *e, const struct incident_facts *facts, struct now now,
                          struct arena *a)
 {
-    size_t next = (size_t)facts->at.step + 1;
+    size_t next = (size_t)facts->shared.at.step + 1;
 
     return standby_recipients_from(e, next, now.wall_ms, a).step >= next;
 }

@@ -199,7 +199,7 @@ static void review_earlier_snooze(const struct review *v, struct standby_inciden
         return;
     if (snooze->ends_mono_ms > v->now.mono_ms)
         v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, snooze->ends_mono_ms);
-    else if (ack_list_snooze(&i->facts.acks) == NULL) /* No later snooze has extended it. */
+    else if (ack_list_snooze(&i->facts.shared.acks) == NULL) /* No later snooze has extended it. */
         end_separate_answer(i, f, snooze->ends_mono_ms);
 }
 
@@ -421,7 +421,7 @@ static void begin_next_incident(struct standby_incident *i, struct now now)
      * can list an alert before this edge has received it. */
     if (i->ack_mono_ms > cutoff_mono_ms || i->seen.has_covered)
         return;
-    VEC_EACH (&i->facts.acks, const struct ack, a)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a)
         facts_end_answer(&i->facts, a);
     facts_forget_ended_answers(&i->facts);
     standby_ack_clear(i);
@@ -454,7 +454,7 @@ static void record_gap(const struct review *v, struct standby_incident *i)
     if (!i->has_fired && !standby_has_record(i))
         return;
     if (is_new &&
-        (i->facts.forced ||
+        (i->facts.shared.forced ||
          !reopen_within_window(i->resolved_mono_ms, reopen_ms(v->e, v->s, i, v->now), v->now)))
         begin_next_incident(i, v->now);
 }
@@ -462,11 +462,11 @@ static void record_gap(const struct review *v, struct standby_incident *i)
 /* An answer may arrive from elsewhere before or after a gap that it follows. */
 static void place_answers(struct standby_incident *i)
 {
-    VEC_EACH (&i->facts.acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (i->seen.has_covered_steady || a->at_mono_ms > i->reopened_mono_ms)
-            (void)facts_answer_follows(&i->facts, a, i->facts.ends.gaps);
-        facts_age_answer(&i->facts, a, a->gaps < i->facts.ends.gaps,
-                         a->gaps < i->facts.ends.notified && !i->seen.has_covered);
+            (void)facts_answer_follows(&i->facts, a, i->facts.shared.ends.gaps);
+        facts_age_answer(&i->facts, a, a->gaps < i->facts.shared.ends.gaps,
+                         a->gaps < i->facts.shared.ends.notified && !i->seen.has_covered);
     }
 }
 
@@ -509,8 +509,8 @@ static void update_incident(const struct review *v, struct standby_incident *i)
         i->forced_wall_ms = i->seen.forced_wall_ms;
     facts_set_resolved(&i->facts, i->seen.involved == 0);
     facts_set_forced(&i->facts, i->forced_wall_ms != 0);
-    i->facts.new_alerts.n = i->seen.has_covered ? i->seen.pageable : i->seen.involved;
-    i->facts.new_alerts.since_mono_ms = i->pageable_mono_ms;
+    i->facts.shared.new_alerts.n = i->seen.has_covered ? i->seen.pageable : i->seen.involved;
+    i->facts.shared.new_alerts.since_mono_ms = i->pageable_mono_ms;
     standby_show_bystanders(v->s, i, v->now);
 }
 

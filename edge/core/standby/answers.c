@@ -19,7 +19,7 @@ static uint64_t firing_id(const struct standby_firing *f)
 
 static bool is_in_effect(const struct standby_incident *i, const char *id)
 {
-    const struct ack *a = ack_list_find(&i->facts.acks, str_from(id));
+    const struct ack *a = ack_list_find(&i->facts.shared.acks, str_from(id));
 
     return a != NULL && !a->revoked;
 }
@@ -34,11 +34,12 @@ static void add_fact(struct standby_incident *i, const struct ack *from, int64_t
                     .at_wall_ms = mono_ms,
                     .snooze_ms = from->snooze_ms,
                     .only_extends = from->only_extends,
-                    .gaps = i->facts.ends.notified,
-                    .run = i->r.steps > 0 && i->step_mono_ms >= mono_ms ? 0 : i->facts.at.run};
+                    .gaps = i->facts.shared.ends.notified,
+                    .run =
+                        i->r.steps > 0 && i->step_mono_ms >= mono_ms ? 0 : i->facts.shared.at.run};
 
     memcpy(a.id, from->id, sizeof(a.id));
-    if (ack_list_find(&i->facts.acks, str_from(a.id)) == NULL)
+    if (ack_list_find(&i->facts.shared.acks, str_from(a.id)) == NULL)
         (void)facts_add_answer(&i->facts, &a,
                                (struct now){.mono_ms = now.mono_ms, .wall_ms = now.mono_ms});
 }
@@ -52,7 +53,7 @@ void standby_answer_record(const struct edge *e, struct standby_incident *i,
     const struct ack *snooze;
 
     /* The earlier snoozes continue outside the facts (earlier_snoozes.h). */
-    VEC_EACH (&i->facts.acks, const struct ack, earlier) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, earlier) {
         if (ack->only_extends && earlier->snooze_ms > 0 && strcmp(earlier->id, ack->id) != 0)
             facts_end_answer(&i->facts, earlier);
     }
@@ -62,7 +63,7 @@ void standby_answer_record(const struct edge *e, struct standby_incident *i,
     add_fact(i, &a, i->ack_mono_ms, now);
     /* The record has only one acknowledgement, so a plain one inherits the end of the snooze,
      * unless that may be another incident's. */
-    snooze = ack_list_snooze(&i->facts.acks);
+    snooze = ack_list_snooze(&i->facts.shared.acks);
     if (snooze != NULL && (strcmp(snooze->id, ack->id) == 0 || ack->timeout_ms == 0 ||
                            !standby_global_summary(e, i->r.id).is_shared)) {
         i->r.ack.snoozed = true;
@@ -98,7 +99,7 @@ static void record_own(const struct edge *e, struct standby_incident *i, struct 
 static void adopt(const struct edge *e, struct standby_incident *i,
                   const struct standby_verdict *from, struct now now)
 {
-    const struct ack *a = ack_list_find(&i->facts.acks, str_from(from->ack->id));
+    const struct ack *a = ack_list_find(&i->facts.shared.acks, str_from(from->ack->id));
     struct standby_ack ack = {.at_wall_ms = now.wall_ms - (now.mono_ms - a->at_mono_ms),
                               .timeout_ms = from->ack_timeout_ms};
 
@@ -115,7 +116,7 @@ bool standby_answers_import(const struct edge *e, struct standby_incident *i,
 
     /* A full list would drop an ended answer, which could then be imported again. */
     VEC_EACH (from->acks, const struct ack, a) {
-        if (!a->revoked && i->facts.acks.n < INCIDENT_ACKS_MAX)
+        if (!a->revoked && i->facts.shared.acks.n < INCIDENT_ACKS_MAX)
             add_fact(i, a, standby_global_mono(s->global_state, a->at_wall_ms), now);
     }
     if (!is_in_effect(i, from->ack->id))
@@ -182,7 +183,7 @@ static void review_snoozes(const struct edge *e, struct standby_incident *i,
                            struct standby_ack *ack, const struct answer_scope *scope,
                            struct now now)
 {
-    const struct ack *snooze = ack_list_snooze(&i->facts.acks);
+    const struct ack *snooze = ack_list_snooze(&i->facts.shared.acks);
     bool adds_firing = false;
 
     STANDBY_EACH_FIRING (i, f) {
@@ -361,7 +362,7 @@ int64_t standby_answers_first_expiry(const struct edge *e, const struct standby_
 
 void standby_answers_separate(struct standby_incident *i)
 {
-    VEC_EACH (&i->facts.acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (strcmp(a->id, i->r.ack.id) != 0)
             facts_end_answer(&i->facts, a);
     }
@@ -390,7 +391,7 @@ void standby_answers_import_ends(const struct edge *e, struct standby_incident *
 {
     const struct standby *s = edge_standby(e);
 
-    VEC_EACH (&i->facts.acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (standby_global_ack_is_revoked(s, i->r.id, str_from(a->id), a->at_mono_ms))
             facts_end_answer(&i->facts, a);
     }

@@ -53,7 +53,7 @@ void standby_firing_lapse(struct standby_incident *i, struct standby_firing *f)
 static void end_coverage(struct standby_incident *i, struct standby_firing *f,
                          bool is_same_incident)
 {
-    if (!is_same_incident || ack_list_snooze(&i->facts.acks) == NULL)
+    if (!is_same_incident || ack_list_snooze(&i->facts.shared.acks) == NULL)
         standby_firing_lapse(i, f);
 }
 

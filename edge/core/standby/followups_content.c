@@ -102,8 +102,8 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     const struct incident_facts *facts = &p->incident->facts;
     const struct ack *answer =
-        answers_stop_run(&facts->shared) ? ack_list_last(&facts->acks) : NULL;
-    const struct ack *snooze = ack_list_snooze(&facts->acks);
+        answers_stop_run(&facts->shared) ? ack_list_last(&facts->shared.acks) : NULL;
+    const struct ack *snooze = ack_list_snooze(&facts->shared.acks);
     struct str *site = ARENA_NEW(a, struct str);
     struct str id = arena_str(a, str_from(p->r.shown_id));
     struct str text =

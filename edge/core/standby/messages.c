@@ -145,7 +145,7 @@ static bool was_named(const struct edge *e, const struct standby_incident *i,
 
     if (!standby_is_own_step(e, i) && standby_step_follows(e, i, since_ms))
         return true;
-    if (i->facts.new_alerts.rounds > 0 && since_ms <= i->facts.new_alerts.mono_ms)
+    if (i->facts.shared.new_alerts.rounds > 0 && since_ms <= i->facts.shared.new_alerts.mono_ms)
         return true;
     VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (firing_set_has(&m->firings, &firing))
@@ -198,14 +198,14 @@ void standby_unnamed_review(const struct edge *e, struct standby_incident *i, st
 
 static int64_t spaced_pages(const struct standby_incident *i)
 {
-    return i->facts.new_alerts.rounds - i->facts.new_alerts.earlier_rounds;
+    return i->facts.shared.new_alerts.rounds - i->facts.shared.new_alerts.earlier_rounds;
 }
 
 void standby_spacing_write(struct json_writer *w, const struct standby_incident *i)
 {
     if (spaced_pages(i) > 0)
         JSON_PUT(w, KV("spaced_pages", spaced_pages(i)),
-                 KV("spaced_at_ms", i->facts.new_alerts.wall_ms));
+                 KV("spaced_at_ms", i->facts.shared.new_alerts.wall_ms));
 }
 
 bool standby_spacing_merge(struct standby_incident *i, const struct json_view *record,
@@ -218,7 +218,7 @@ bool standby_spacing_merge(struct standby_incident *i, const struct json_view *r
         return false;
     at.wall_ms = standby_clamp_time(at.wall_ms);
     at.mono_ms = mono_of(at.wall_ms, now);
-    if (at.wall_ms <= i->facts.new_alerts.wall_ms)
+    if (at.wall_ms <= i->facts.shared.new_alerts.wall_ms)
         return false;
     do {
         (void)facts_add(&i->facts, &(struct new_fact){.kind = FACT_SPACED_PAGE}, at);

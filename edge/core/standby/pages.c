@@ -222,7 +222,7 @@ void standby_page_first_step(struct edge *e, struct standby_incident *i,
             if (!standby_recipient_suits(r, to))
                 continue;
             p = make_page(e, edge_standby(e), i, r, to, now, out);
-            p->extra = i->facts.new_alerts.rounds;
+            p->extra = i->facts.shared.new_alerts.rounds;
             p->outgoing.duplicate_cause = duplicate_cause;
         }
     }

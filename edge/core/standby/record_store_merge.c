@@ -19,7 +19,7 @@
 void standby_export_step(const struct edge *e, struct standby_incident *i, struct now now)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
-    size_t step = (size_t)min_i64(i->facts.at.step, (int64_t)c->steps_n - 1);
+    size_t step = (size_t)min_i64(i->facts.shared.at.step, (int64_t)c->steps_n - 1);
 
     i->r.steps += 1 + (step + c->steps_n - i->r.steps % c->steps_n) % c->steps_n;
     memcpy(i->r.step_ack, i->r.ack.id, sizeof(i->r.step_ack));
@@ -31,7 +31,7 @@ void standby_export_step(const struct edge *e, struct standby_incident *i, struc
 void standby_import_step(const struct edge *e, struct standby_incident *i, struct now now)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
-    struct position at = {.run = i->facts.at.run + standby_step_follows_answer(i)};
+    struct position at = {.run = i->facts.shared.at.run + standby_step_follows_answer(i)};
     struct arena *scratch CLEARED_ARENA = arena_new(512);
     struct standby_recipients all;
 

@@ -129,15 +129,16 @@ static bool has_covered(const struct standby_incident *i)
 
 static void write_answer(const struct standby_incident *i, struct now now, struct json_writer *w)
 {
-    const struct ack *snooze = ack_list_snooze(&i->facts.acks);
+    const struct ack *snooze = ack_list_snooze(&i->facts.shared.acks);
     int64_t ends_ms =
         snooze != NULL ? snooze->at_mono_ms + snooze->snooze_ms : i->seen.separate.ends_mono_ms;
 
     if (!has_ack(i))
         return;
     json_put_str(w, "acked_by",
-                 str_from(answers_exist(&i->facts.shared) ? ack_list_last(&i->facts.acks)->user
-                                                          : i->seen.separate.by));
+                 str_from(answers_exist(&i->facts.shared)
+                              ? ack_list_last(&i->facts.shared.acks)->user
+                              : i->seen.separate.by));
     if ((snooze != NULL || i->seen.separate.is_snooze) && i->seen.pageable == 0)
         json_put_time(w, "snoozed_until", now.wall_ms + (ends_ms - now.mono_ms));
 }

@@ -41,7 +41,7 @@ static bool is_superseded(const struct sms_message *m, struct now now)
     const struct standby_incident *i = m->object;
     int64_t sent_ms = mono_of(m->sent_wall_ms, now);
 
-    VEC_EACH (&i->facts.acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked && a->at_mono_ms >= sent_ms)
             return true;
     }
@@ -63,7 +63,7 @@ static struct str obstacle(const struct sms_request *q, const struct sms_message
                    "1 for the open codes.");
     if (is_superseded(m, q->now))
         return STR(SMS_OUTDATED);
-    VEC_EACH (&i->facts.acks, const struct ack, earlier) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, earlier) {
         if (a->comment.n > 0 && earlier->comment != NULL && str_eq_c(a->comment, earlier->comment))
             return STR(SMS_ALREADY_PROCESSED);
     }

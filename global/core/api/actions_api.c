@@ -144,7 +144,7 @@ static bool may_reassign(const struct global *g, const struct engine_request *r,
     out_reply_error(out, r->id, 403,
                     "permission denied: " STR_FMT
                     " is not a member of team %s or any of its parent teams",
-                    STR_ARG(r->who.user), i->team_name);
+                    STR_ARG(r->who.user), i->facts.shared.team_name);
     return false;
 }
 
@@ -158,7 +158,7 @@ void incident_post_reassign(struct global *g, const struct engine_request *r, st
     if (strcmp(d.target_kind, "schedule") == 0)
         out_reply_error(out, r->id, 400,
                         "an incident can be reassigned to a team or a user, but not to a schedule");
-    else if (i->resolved || may_reassign(g, r, i, &d, out))
+    else if (i->facts.resolved || may_reassign(g, r, i, &d, out))
         submit(g, r, i, &d, out);
 }
 

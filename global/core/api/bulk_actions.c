@@ -102,7 +102,7 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
     size_t n = 0;
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
-        if (i->resolved || (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) ||
+        if (i->facts.resolved || (w->team.n > 0 && !str_eq_c(w->team, i->facts.shared.team_name)) ||
             (w->site.n > 0 && !incident_has_site(i, w->site)) ||
             !bulk_params_allow(w, incident_id(i), incident_state(i)) || !has_matching_alert(i, w))
             continue;

@@ -38,7 +38,7 @@ static struct str acked_by(const struct incident *i)
 {
     struct str by = STR_EMPTY;
 
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked)
             by = str_from(a->user);
     }
@@ -85,7 +85,7 @@ static unsigned severity_with_suppressed(const struct incident *i)
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         unsigned severity = severity_of(labels_get(report->s.labels, STR("severity")));
 
-        if ((i->resolved || report->holds_open) && severity > max)
+        if ((i->facts.resolved || report->holds_open) && severity > max)
             max = severity;
         if (max == SEVERITY_CRITICAL)
             break;
@@ -99,8 +99,8 @@ static unsigned severity_shown(const struct global *g, const struct incident *i)
 {
     unsigned severity = incident_severity(g, i);
 
-    if (i->resolved && severity == SEVERITY_NONE)
-        severity = i->severity_paged;
+    if (i->facts.resolved && severity == SEVERITY_NONE)
+        severity = i->facts.shared.severity_paged;
     return severity != SEVERITY_NONE ? severity : severity_with_suppressed(i);
 }
 
@@ -123,7 +123,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     JSON_PUT(w, KV("id", incident_id(i)), KV("state", incident_state(i)));
     add_suppressed(w, g, i);
     JSON_PUT(w, KV("title", i->title), KV("severity", severity_name(severity_shown(g, i))),
-             KV("team", i->team_name), KV("generation", i->generation),
+             KV("team", i->facts.shared.team_name), KV("generation", i->generation),
              KV("dedup_key", i->dedup_key));
     json_put_nonempty(w, "detail", incident_detail(i, a));
     json_put_str(w, "urgency", str_from(notice_urgency_name(incident_is_low_urgency(g, i))));
@@ -137,14 +137,15 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));
     if (system_alert_is_manual(i->system))
         json_put_str(w, "created_by", labels_get(i->system->labels, STR(MANUAL_CREATOR_LABEL)));
-    if (i->resolved)
+    if (i->facts.resolved)
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
     json_put_nonempty(w, "acked_by", acked_by(i));
     if (snooze != NULL)
         JSON_PUT(w, KV("snoozed_by", snooze->user),
                  KV_TIME("snoozed_until", ack_snooze_end_wall_ms(g, snooze)));
-    JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
-    if (i->new_alerts.n > 0)
+    JSON_PUT(w, KV("phase", i->facts.shared.at.phase), KV("round", i->facts.shared.at.round),
+             KV("step", i->facts.shared.at.step));
+    if (i->facts.shared.new_alerts.n > 0)
         json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(i));
     json_put_finite_time(w, "next_step_at", due);
     if (ack_ends != TIME_NEVER)
@@ -266,7 +267,7 @@ static void add_reports(struct json_writer *w, const struct global *g, const str
 static void add_acks(struct json_writer *w, const struct incident *i)
 {
     json_key_array(w, "acks");
-    VEC_EACH (&i->acks, const struct ack, a)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a)
         JSON_OBJECT(w, KV("user", a->user), KV_TIME("at", a->at_wall_ms),
                     kv_bool("holds", !a->revoked),
                     KV("covers", ack_coverage_is_total(i, a) ? STR("incident") : STR("alerts")));
@@ -276,7 +277,7 @@ static void add_acks(struct json_writer *w, const struct incident *i)
 static void add_pages(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     json_key_array(w, "pages");
-    VEC_EACH (&i->step_pages, const struct step_page, k) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, k) {
         json_open_object(w);
         JSON_PUT(w, KV("target", k->target), KV("reason", k->reason.text), KV("accepted", k->done),
                  KV("refused", k->failed));
@@ -291,19 +292,20 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
 
-    if (!i->resolved)
+    if (!i->facts.resolved)
         json_put_str(w, "team_because", owner_reason(g, i, a));
-    if (i->owner.n > 0)
-        json_put_u64(w, "team_changes", i->owner.n);
-    json_put_flag(w, "reassigned", i->owner.run > 0);
-    if (i->resolved ? i->owner.user[0] != '\0' : incident_holder(g, i).user != NULL)
-        json_put_str(w, "given_to", str_from(i->owner.user));
+    if (i->facts.shared.owner.n > 0)
+        json_put_u64(w, "team_changes", i->facts.shared.owner.n);
+    json_put_flag(w, "reassigned", i->facts.shared.owner.run > 0);
+    if (i->facts.resolved ? i->facts.shared.owner.user[0] != '\0'
+                          : incident_holder(g, i).user != NULL)
+        json_put_str(w, "given_to", str_from(i->facts.shared.owner.user));
 }
 
 static void responders_view(struct json_writer *w, const struct incident *i)
 {
     json_key_array(w, "responders");
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (d->n > 0)
             JSON_OBJECT(w, KV("whom", d->target_kind), KV("name", d->name), KV("by", d->by),
                         KV_TIME("at", d->at_wall_ms), KV("paged", d->paged),
@@ -338,7 +340,7 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
     struct decision d = decision_of(g, i);
     struct position restart = decide_restart(DECISION_INPUT(g, i, INPUT_POLICY), "");
 
-    if (!i->resolved && d.next.exists)
+    if (!i->facts.resolved && d.next.exists)
         targets_put(w, "next", g, i, &d.next.at);
     if (d.answers_expire_ms != TIME_NEVER)
         targets_put(w, "after_ack", g, i, &restart);
@@ -386,9 +388,9 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     add_escalates_to(w, g, i, user);
     escalation_forecast_put(w, g, i);
     site_contact_put_unreachable(w, g, &i, 1);
-    if (!i->resolved && incident_has_ack(i))
+    if (!i->facts.resolved && incident_has_ack(i))
         (void)ack_propagation_write_sites(g, i, false, w);
-    if (!i->resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
+    if (!i->facts.resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
         json_put_str(w, "unreachable_node", pager_unreachable_node(g));
     add_owner(w, g, i);
     add_reports(w, g, i, user);
@@ -396,7 +398,7 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
         inhibition_put_targets(w, i);
     add_acks(w, i);
     add_pages(w, g, i);
-    notified_write(w, "notified", &i->notified);
+    notified_write(w, "notified", &i->facts.notified);
     responders_view(w, i);
     timeline_view(w, g, i);
 }

@@ -109,7 +109,7 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     json_put_str(w, "you", r->who.user);
     json_put_bool(w, "by_link", link_authenticated_request(g));
     json_put_bool(w, "called", requests_await_user(&i->facts, r->who.user));
-    if (i->resolved && incident_awaits_ack(g, i, r->who.user))
+    if (i->facts.resolved && incident_awaits_ack(g, i, r->who.user))
         json_put_bool(w, "may_return", true);
     if (link_authenticated_request(g))
         json_put_nonempty(w, "viewed", viewed_token(g, i, out_arena(out)));
@@ -173,7 +173,7 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
  * responder, or if someone else has acknowledged in between. */
 static bool is_ack_retry(const struct global *g, const struct incident *i, struct str user)
 {
-    const struct ack *last = ack_list_last(&i->acks);
+    const struct ack *last = ack_list_last(&i->facts.shared.acks);
 
     if (last == NULL || !ack_coverage_is_complete(i) || requests_await_user(&i->facts, user))
         return false;
@@ -207,7 +207,7 @@ static bool check_suppression(const struct global *g, const struct engine_reques
                               const struct incident *i, const struct incident_request *body,
                               struct out *out)
 {
-    if (!body->skip_suppressed || i->resolved || !incident_suppressed(g, i))
+    if (!body->skip_suppressed || i->facts.resolved || !incident_suppressed(g, i))
         return true;
     out_reply_error(out, r->id, 409,
                     "skipped because the incident is suppressed; open it to respond anyway");
@@ -316,7 +316,7 @@ void incident_post_unack(struct global *g, const struct engine_request *r, struc
         return;
     if (!check_paging_node_reachable(g, r, i, out))
         return;
-    if (!incident_acked(i) || i->resolved) {
+    if (!incident_acked(i) || i->facts.resolved) {
         out_reply_error(out, r->id, 409,
                         "cannot unacknowledge the incident because its state is %s",
                         incident_state(i));
@@ -341,7 +341,7 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
         return;
     if (!check_suppression(g, r, i, &body, out))
         return;
-    if (i->resolved) {
+    if (i->facts.resolved) {
         out_reply_error(out, r->id, 409, "the incident is already resolved");
         return;
     }

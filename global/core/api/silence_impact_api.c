@@ -107,10 +107,11 @@ static void add_incidents(struct json_writer *w, const struct global *g, const s
 
     json_key_array(w, "incidents");
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->resolved || n == INCIDENTS_SHOWN_MAX || !affects_incident(g, s, i))
+        if (i->facts.resolved || n == INCIDENTS_SHOWN_MAX || !affects_incident(g, s, i))
             continue;
         n++;
-        JSON_OBJECT(w, KV("id", incident_id(i)), KV("title", i->title), KV("team", i->team_name));
+        JSON_OBJECT(w, KV("id", incident_id(i)), KV("title", i->title),
+                    KV("team", i->facts.shared.team_name));
     }
     json_close_array(w);
 }

@@ -68,7 +68,7 @@ static const char *group_name(const struct incident *i, struct str by,
                               const struct incident_query *q, size_t n)
 {
     if (!str_eq_c(by, "site"))
-        return n > 0 ? NULL : str_eq_c(by, "team") ? i->team_name : i->title;
+        return n > 0 ? NULL : str_eq_c(by, "team") ? i->facts.shared.team_name : i->title;
     if (q->site.n > 0 || i->sites.n == 0)
         return n > 0 ? NULL : q->site.n > 0 ? q->site.p : "";
     return n < i->sites.n ? i->sites.v[n] : NULL;
@@ -107,7 +107,7 @@ static int64_t changed_wall_ms(const struct global *g, const struct incident *i)
         latest = max_i64(latest, node_now(g).wall_ms - (node_now(g).mono_ms - i->reopened_mono_ms));
     TAILQ_FOREACH (report, &i->holding, holding_link)
         latest = max_i64(latest, report->s.first_seen_wall_ms);
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED))
             latest = max_i64(latest, d->at_wall_ms);
     }
@@ -145,7 +145,7 @@ static int put_grouped(struct json_writer *w, struct global *g, const struct eng
             if (it->group == GROUP_UNACKNOWLEDGED && wanted.p != NULL && str_eq_c(wanted, name) &&
                 listed++ < INCIDENT_LIMIT_MAX)
                 JSON_OBJECT(w, KV("id", incident_id(i)), KV("title", incident_full_title(i, a)),
-                            KV("team", i->team_name), KV("state", incident_state(i)),
+                            KV("team", i->facts.shared.team_name), KV("state", incident_state(i)),
                             KV_TIME("changed_at", changed_wall_ms(g, i)));
         }
     }
@@ -169,12 +169,12 @@ void incident_counts_get(struct global *g, const struct engine_request *r, struc
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         bool acknowledged, suppressed;
 
-        if (i->resolved)
+        if (i->facts.resolved)
             continue;
         acknowledged = incident_acked(i);
         suppressed = incident_suppressed(g, i);
         increment(&all, acknowledged, suppressed);
-        increment(count_of(&teams, i->team_name, a), acknowledged, suppressed);
+        increment(count_of(&teams, i->facts.shared.team_name, a), acknowledged, suppressed);
         for (size_t n = 0; n < i->sites.n; n++)
             increment(count_of(&sites, i->sites.v[n], a), acknowledged, suppressed);
     }

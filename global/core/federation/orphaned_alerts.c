@@ -71,7 +71,7 @@ static void apply_answer(struct global *g, struct report *report, int64_t silenc
     struct now now = node_now(g);
 
     /* The edge's copies of global silences follow the labels, and not a reassignment. */
-    if (report->incident->owner.run == 0)
+    if (report->incident->facts.shared.owner.run == 0)
         report->peer_silence_ends_mono_ms =
             now.mono_ms + clamp_i64(silenced_ms, 0, ORPHAN_SILENCE_MAX_MS);
     if (silenced_ms > 0)

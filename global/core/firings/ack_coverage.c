@@ -51,32 +51,32 @@ static bool covers(const struct global *g, const struct incident *i, const struc
 static uint64_t covering_acks(const struct global *g, const struct incident *i,
                               const struct report *report)
 {
-    bool has_snooze = ack_list_has_snooze(&i->acks);
+    bool has_snooze = ack_list_has_snooze(&i->facts.shared.acks);
     uint64_t ret = 0;
 
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked || !covers(g, i, a, report))
             continue;
         if (!has_snooze)
             return ACKS_ALL;
-        ret |= ack_bit(&i->acks, a);
+        ret |= ack_bit(&i->facts.shared.acks, a);
     }
     return ret;
 }
 
 static void set_covered(struct incident *i, struct report *report, uint64_t acks)
 {
-    ack_list_count_firing(&i->acks, report->answers, -1);
+    ack_list_count_firing(&i->facts.shared.acks, report->answers, -1);
     report->covered = acks != 0;
     report->answers = (struct firing_answers){.acks = report->holds_open ? acks : 0,
                                               .is_suppressed = report_suppressed(report)};
-    ack_list_count_firing(&i->acks, report->answers, 1);
+    ack_list_count_firing(&i->facts.shared.acks, report->answers, 1);
     firing_index_rehash(i, report);
 }
 
 bool report_is_in_gap(const struct global *g, const struct incident *i, const struct report *report)
 {
-    return !report->s.firing && report->gaps >= i->ends.notified &&
+    return !report->s.firing && report->gaps >= i->facts.shared.ends.notified &&
            node_now(g).mono_ms - report->firing.episode.to_mono_ms <
                node_config(g)->reopen_window_ms;
 }
@@ -113,10 +113,10 @@ void new_alert_begin_wait(const struct global *g, const struct report *report, i
 /* Counts the report among the incident's new alerts, or stops counting it. */
 static void set_new(struct incident *i, struct report *report, bool is_new)
 {
-    i->new_alerts.n += (size_t)is_new - report->new_alerts;
+    i->facts.shared.new_alerts.n += (size_t)is_new - report->new_alerts;
     report->new_alerts = is_new;
-    if (i->new_alerts.n == 0)
-        i->new_alerts.since_mono_ms = 0;
+    if (i->facts.shared.new_alerts.n == 0)
+        i->facts.shared.new_alerts.since_mono_ms = 0;
 }
 
 static void update_report(struct global *g, struct incident *i, struct report *report)
@@ -129,14 +129,14 @@ static void update_report(struct global *g, struct incident *i, struct report *r
         report->firing.uncovered_mono_ms = 0;
     else if (report->holds_open && !report->new_alerts)
         new_alert_begin_wait(g, report, &report->firing.uncovered_mono_ms,
-                             &i->new_alerts.since_mono_ms);
+                             &i->facts.shared.new_alerts.since_mono_ms);
     set_new(i, report, needs_page && report->holds_open);
 }
 
 void ack_coverage_update_report(struct global *g, struct incident *i, struct report *report)
 {
     /* An ack can arrive before the episode that it was given for. */
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->outlived && !a->revoked && report_rules_out_gap(report) &&
             report_episode_is_in_set(report, &a->firings))
             facts_age_answer(&i->facts, a, false, false);
@@ -171,12 +171,12 @@ void incident_on_heir(struct global *g, struct report *report, const struct stre
     if (i == NULL)
         return;
     stream_cursors_add_row(&inherited.rows, str_from(heir->uuid), epoch, episode);
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (report_is_in_set(g, report, &a->firings))
             (void)facts_extend_answer(&i->facts, a, &inherited);
     }
-    if (stream_cursors_has(&i->notified_known, report->stream->uuid, report->joined.epoch,
-                           report->joined.episode))
+    if (stream_cursors_has(&i->facts.shared.notified_known, report->stream->uuid,
+                           report->joined.epoch, report->joined.episode))
         facts_add_known_rows(&i->facts, &inherited.rows);
     firing_set_clear(&inherited);
     incident_changed(g, i);
@@ -198,7 +198,7 @@ size_t ack_coverage_uncovered_count(const struct incident *i)
     const struct report *report;
     size_t n = 0;
 
-    if (i->new_alerts.n == 0)
+    if (i->facts.shared.new_alerts.n == 0)
         return 0;
     TAILQ_FOREACH (report, &i->reports, incident_link)
         n += report->new_alerts && !report_is_duplicate(report, i);

@@ -32,31 +32,32 @@ static bool has_firing_episode(const struct incident *i, const struct firing_set
 
 static bool ends_show_start(const struct incident *i, const struct report *report)
 {
-    return i->reopenings.last_wall_ms > incident_end_wall_ms(i) &&
-           is_same_firing(i->reopenings.last_wall_ms, report_start_wall_ms(report));
+    return i->facts.shared.reopenings.last_wall_ms > incident_end_wall_ms(i) &&
+           is_same_firing(i->facts.shared.reopenings.last_wall_ms, report_start_wall_ms(report));
 }
 
 bool ends_include(const struct incident *i, const struct report *report)
 {
     /* M9: the end of a suppression has ended the gap, so no row identifies it. */
     if (report->suppression.spans_gap)
-        return report->incident == i && i->ends.gaps > report->gaps;
+        return report->incident == i && i->facts.shared.ends.gaps > report->gaps;
     /* Another node has reopened the incident for this episode, as another edge reported it. */
-    if (i->resolved && ends_show_start(i, report))
+    if (i->facts.resolved && ends_show_start(i, report))
         return true;
     for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (p->holds_open && p->s.starts_wall_ms == report->s.starts_wall_ms &&
             p->firing.episode.from_mono_ms > report->firing.previous.to_mono_ms &&
-            stream_cursors_has(&i->ends.rows, p->stream->uuid, p->s.epoch, p->firing.last.episode))
+            stream_cursors_has(&i->facts.shared.ends.rows, p->stream->uuid, p->s.epoch,
+                               p->firing.last.episode))
             return true;
     }
-    return stream_cursors_has(&i->ends.rows, report->stream->uuid, report->s.epoch,
+    return stream_cursors_has(&i->facts.shared.ends.rows, report->stream->uuid, report->s.epoch,
                               report->firing.last.episode);
 }
 
 static bool has_named_alert(const struct incident *i, const struct report *report)
 {
-    VEC_EACH (&i->messages, const struct message_fact, message) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
         if (firing_set_lists_alert(&message->firings, report_firing(report).alert))
             return true;
     }
@@ -66,12 +67,12 @@ static bool has_named_alert(const struct incident *i, const struct report *repor
 /* Returns whether any fact is about an episode that is firing, as any edge has reported it. */
 static bool has_current_facts(const struct incident *i, const struct report *first)
 {
-    VEC_EACH (&i->messages, const struct message_fact, message) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
         if (has_firing_episode(i, &message->firings))
             return true;
     }
     return incident_has_paged_or_acked(i, first) || ends_include(i, first) ||
-           has_firing_episode(i, &(struct firing_set){.rows = i->notified_known});
+           has_firing_episode(i, &(struct firing_set){.rows = i->facts.shared.notified_known});
 }
 
 void ends_find_earlier(struct incident *i)
@@ -79,7 +80,8 @@ void ends_find_earlier(struct incident *i)
     struct incident_activity *a = &i->activity;
     const struct report *report = TAILQ_FIRST(&i->reports);
 
-    if (!a->may_lack_beginning || report == NULL || (i->at.step < 0 && i->acks.n == 0))
+    if (!a->may_lack_beginning || report == NULL ||
+        (i->facts.shared.at.step < 0 && i->facts.shared.acks.n == 0))
         return;
     if (has_current_facts(i, report))
         a->may_lack_beginning = false;
@@ -111,7 +113,7 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
                             .ended_wall_ms =
                                 node_now(g).wall_ms - (node_now(g).mono_ms - gap->to_mono_ms)};
 
-    if (is_known && (!notified || i->ends.notified == i->ends.gaps))
+    if (is_known && (!notified || i->facts.shared.ends.notified == i->facts.shared.ends.gaps))
         return;
     i->refired_mono_ms = gap->to_mono_ms;
     i->flapping |= notified;
@@ -124,15 +126,15 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
             fact.starts_wall_ms = report_start_wall_ms(report);
     }
     facts_add_gap(&i->facts, &fact);
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked && has_firing_episode(i, &a->firings))
-            (void)facts_answer_follows(&i->facts, a, i->ends.gaps);
+            (void)facts_answer_follows(&i->facts, a, i->facts.shared.ends.gaps);
     }
-    VEC_EACH (&i->messages, const struct message_fact, message) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
         if (notified && has_firing_episode(i, &message->firings))
             facts_message_follows_gaps(&i->facts, message);
     }
-    if (has_firing_episode(i, &(struct firing_set){.rows = i->notified_known}))
+    if (has_firing_episode(i, &(struct firing_set){.rows = i->facts.shared.notified_known}))
         facts_run_follows_gaps(&i->facts);
     incident_changed(g, i);
 }
@@ -141,9 +143,10 @@ bool ends_apply_to_acks(struct incident *i)
 {
     bool changed = false;
 
-    i->flapping |= i->ends.notified > 0;
-    VEC_EACH (&i->acks, const struct ack, a) {
-        bool outlived = a->gaps < i->ends.gaps, lapsed = a->gaps < i->ends.notified;
+    i->flapping |= i->facts.shared.ends.notified > 0;
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        bool outlived = a->gaps < i->facts.shared.ends.gaps,
+             lapsed = a->gaps < i->facts.shared.ends.notified;
 
         if (a->revoked || (a->outlived == outlived && a->lapsed == lapsed) ||
             (outlived && has_firing_episode(i, &a->firings)))
@@ -156,22 +159,23 @@ bool ends_apply_to_acks(struct incident *i)
 
 bool message_has_ended(const struct incident *i, const struct message_fact *m)
 {
-    return m->gaps < i->ends.notified && !has_firing_episode(i, &m->firings);
+    return m->gaps < i->facts.shared.ends.notified && !has_firing_episode(i, &m->firings);
 }
 
 bool acks_need_renewal(const struct incident *i)
 {
-    return !i->resolved && answers_precede_gap(&i->shared) &&
+    return !i->facts.resolved && answers_precede_gap(&i->facts.shared) &&
            (i->rule == NULL || !i->rule->ack_covers_all);
 }
 
 bool acks_have_lapsed(const struct incident *i)
 {
-    return acks_need_renewal(i) && answers_precede_end(&i->shared);
+    return acks_need_renewal(i) && answers_precede_end(&i->facts.shared);
 }
 
 bool acks_are_about_to_lapse(const struct incident *i)
 {
     return i->activity.has_unrecorded_end && incident_has_ack(i) &&
-           ack_list_snooze(&i->acks) == NULL && (i->rule == NULL || !i->rule->ack_covers_all);
+           ack_list_snooze(&i->facts.shared.acks) == NULL &&
+           (i->rule == NULL || !i->rule->ack_covers_all);
 }

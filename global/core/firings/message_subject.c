@@ -159,7 +159,7 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
     s.expired_n = by_rank[RANK_EXPIRED].total;
     for (enum rank rank = 0; rank <= RANK_RESOLVED; rank++)
         add_reports(&s.named, &by_rank[rank]);
-    if (s.named.n == 0 && (!i->resolved || i->forced)) {
+    if (s.named.n == 0 && (!i->facts.resolved || i->facts.shared.forced)) {
         s.named = by_rank[RANK_SUPPRESSED];
         s.title = arena_str(a, str_from(i->title));
         return s;

@@ -41,7 +41,7 @@ static int64_t page_omits_wall_ms(const struct global *g, const struct incident 
 /* A failed message does not count, and neither does one whose firings have ended. */
 static bool is_in_effect(const struct incident *i, const struct message_fact *m)
 {
-    return !m->failed && m->gaps >= i->ends.notified;
+    return !m->failed && m->gaps >= i->facts.shared.ends.notified;
 }
 
 /* ---- recording messages ---- */
@@ -49,8 +49,8 @@ static bool is_in_effect(const struct incident *i, const struct message_fact *m)
 /* The first page of a run can consist of several messages. */
 static int64_t open_until_mono(const struct global *g, const struct incident *i)
 {
-    VEC_EACH (&i->messages, const struct message_fact, m) {
-        if (is_in_effect(i, m) && m->run == i->at.run)
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
+        if (is_in_effect(i, m) && m->run == i->facts.shared.at.run)
             return m->open_until_mono_ms;
     }
     return node_now(g).mono_ms + FIRST_PAGE_OPEN_MS;
@@ -61,9 +61,9 @@ void named_record_message(const struct global *g, struct incident *i, const char
 {
     struct message_fact fact = {.recipient = unconst(recipient),
                                 .sent_wall_ms = node_now(g).wall_ms,
-                                .owner = i->owner.n,
-                                .run = i->at.run,
-                                .gaps = i->ends.gaps,
+                                .owner = i->facts.shared.owner.n,
+                                .run = i->facts.shared.at.run,
+                                .gaps = i->facts.shared.ends.gaps,
                                 .firings.omits_wall_ms = page_omits_wall_ms(g, i),
                                 .open_until_mono_ms = open_until_mono(g, i)};
 
@@ -72,7 +72,7 @@ void named_record_message(const struct global *g, struct incident *i, const char
         incident_snapshot_cursors(i, &fact.firings.rows);
     }
     str_copy(fact.key, sizeof(fact.key), key);
-    message_facts_record(&i->messages, &fact);
+    message_facts_record(&i->facts.messages, &fact);
     firing_set_clear(&fact.firings);
 }
 
@@ -80,23 +80,23 @@ void named_record_reminder(const struct global *g, struct incident *i, const cha
                            struct str key)
 {
     struct message_fact fact = {.recipient = unconst(recipient),
-                                .owner = i->owner.n,
-                                .run = i->at.run,
-                                .gaps = i->ends.gaps};
+                                .owner = i->facts.shared.owner.n,
+                                .run = i->facts.shared.at.run,
+                                .gaps = i->facts.shared.ends.gaps};
 
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (strcmp(m->recipient, recipient) == 0)
             fact = *m;
     }
     fact.sent_wall_ms = node_now(g).wall_ms;
     fact.failed = false;
     str_copy(fact.key, sizeof(fact.key), key);
-    message_facts_record(&i->messages, &fact);
+    message_facts_record(&i->facts.messages, &fact);
 }
 
 static void fail(const struct global *g, struct incident *i, const struct message_fact *m)
 {
-    message_facts_fail(&i->messages, m);
+    message_facts_fail(&i->facts.messages, m);
     if (i->unnamed_since_mono_ms == 0)
         i->unnamed_since_mono_ms = node_now(g).mono_ms;
 }
@@ -104,7 +104,7 @@ static void fail(const struct global *g, struct incident *i, const struct messag
 void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
                           int64_t sent_wall_ms)
 {
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (!m->failed && m->sent_wall_ms == sent_wall_ms && strcmp(m->recipient, recipient) == 0) {
             fail(g, i, m);
             return;
@@ -114,7 +114,7 @@ void named_record_failure(const struct global *g, struct incident *i, const char
 
 void named_record_undelivered(const struct global *g, struct incident *i, const char *key)
 {
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (strcmp(m->key, key) == 0)
             fail(g, i, m);
     }
@@ -124,7 +124,7 @@ void named_record_undelivered(const struct global *g, struct incident *i, const 
 static bool answer_omits(const struct global *g, const struct incident *i,
                          const struct report *report)
 {
-    if (!i->resolved && i->standings.firing[STANDING_UNSUPPRESSED] == 0)
+    if (!i->facts.resolved && i->standings.firing[STANDING_UNSUPPRESSED] == 0)
         return false;
     return report_is_left_out(report) && (report->holds_open || report_is_in_gap(g, i, report));
 }
@@ -134,7 +134,7 @@ static bool add_messages(const struct incident *i, struct firing_set *ret)
 {
     bool fits = true;
 
-    VEC_EACH (&i->messages, const struct message_fact, message) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
         const struct firing_set listed = {.listed = message->firings.listed};
 
         if (!is_in_effect(i, message))
@@ -173,7 +173,7 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
     if (fits && ret->omits_wall_ms != 0)
         return;
     incident_snapshot_cursors(i, &ret->rows);
-    stream_cursors_add_all(&ret->rows, &i->notified_known);
+    stream_cursors_add_all(&ret->rows, &i->facts.shared.notified_known);
 }
 
 /* ---- firings that no page has named ---- */
@@ -185,15 +185,16 @@ bool named_includes(const struct global *g, const struct incident *i, const stru
     const struct firing_set stepped = incident_stepped_firings(i);
     bool has_failed = false;
 
-    VEC_EACH (&i->messages, const struct message_fact, message) {
-        if (message->gaps < i->ends.notified || !report_is_in_set(g, report, &message->firings))
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
+        if (message->gaps < i->facts.shared.ends.notified ||
+            !report_is_in_set(g, report, &message->firings))
             continue;
         if (!message->failed)
             return true;
         has_failed = true;
     }
-    return i->messages.n == 0 ? report_is_in_set(g, report, &stepped)
-                              : !has_failed && report_episode_is_in_set(report, &stepped);
+    return i->facts.messages.n == 0 ? report_is_in_set(g, report, &stepped)
+                                    : !has_failed && report_episode_is_in_set(report, &stepped);
 }
 
 bool named_awaits_page(const struct global *g, const struct incident *i,
@@ -204,7 +205,7 @@ bool named_awaits_page(const struct global *g, const struct incident *i,
 
 void named_note_report(struct global *g, struct incident *i, struct report *report)
 {
-    VEC_EACH (&i->messages, const struct message_fact, message) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
         struct firing_set late = {0};
 
         if (node_now(g).mono_ms >= message->open_until_mono_ms ||
@@ -217,7 +218,7 @@ void named_note_report(struct global *g, struct incident *i, struct report *repo
             stream_cursors_add(&late.rows, str_from(report->stream->uuid), &report->stream->at);
         else
             (void)list_report(&late, report);
-        message_facts_extend(&i->messages, message, &late);
+        message_facts_extend(&i->facts.messages, message, &late);
         firing_set_clear(&late);
     }
     if (!named_awaits_page(g, i, report))
@@ -261,16 +262,16 @@ bool named_all_are_new(const struct global *g, const struct incident *i)
 
 bool incident_has_paged_or_acked(const struct incident *i, const struct report *report)
 {
-    const struct firing_set stepped = {.rows = i->notified_known};
+    const struct firing_set stepped = {.rows = i->facts.shared.notified_known};
 
     if (report->suppression.spans_gap) /* M9: those facts may be from before the gap. */
         return false;
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (report_episode_is_in_set(report, &a->firings))
             return true;
     }
     /* Another node has judged the gap, perhaps from another edge's report of the episode. */
-    VEC_EACH (&i->messages, const struct message_fact, message) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
         if (message->gaps > 0 && report_episode_is_in_set(report, &message->firings))
             return true;
     }

@@ -8,7 +8,7 @@
 
 static bool is_listed_by_ack(const struct incident *i, uint64_t alert)
 {
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked && ack_lists_alert(a, alert))
             return true;
     }
@@ -20,7 +20,7 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
     const struct report *report;
     size_t listed = 0;
 
-    VEC_EACH (&i->acks, const struct ack, other)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, other)
         listed += other->revoked ? 0 : other->alerts.n;
     VEC_EACH (&a->firings.listed, const struct listed_episode, e)
         stream_cursors_add_row(&a->firings.rows, str_from(e->stream), e->id.epoch, e->id.episode);
@@ -28,7 +28,8 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
         /* An edge compares times if the ack does not list its stream at all. */
         stream_cursors_add(&a->firings.rows, str_from(report->stream->uuid),
                            &(struct stream_position){.epoch = report->firing.first.epoch});
-        if (listed < ACK_ALERTS_MAX && (report->holds_open || report->gaps >= i->ends.notified) &&
+        if (listed < ACK_ALERTS_MAX &&
+            (report->holds_open || report->gaps >= i->facts.shared.ends.notified) &&
             report_is_in_set(g, report, &a->firings) &&
             !ack_lists_alert(a, report_firing(report).alert) &&
             !is_listed_by_ack(i, report_firing(report).alert)) {
@@ -62,8 +63,8 @@ void older_message_firings(const struct global *g, const struct incident *i, int
 
     if (i->standings.has_left_out)
         ret->omits_wall_ms = sent_wall_ms + FIRST_PAGE_OPEN_MS;
-    if (i->step_wall_ms <= sent_wall_ms)
-        stream_cursors_add_all(&ret->rows, &i->notified_known);
+    if (i->facts.shared.step_wall_ms <= sent_wall_ms)
+        stream_cursors_add_all(&ret->rows, &i->facts.shared.notified_known);
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         struct firing f = report_firing(report);
 

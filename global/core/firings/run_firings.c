@@ -52,8 +52,8 @@ static int64_t named_until_mono(const struct global *g, const struct incident *i
 /* The page to a new assignee can precede their run, and is then only among the marks. */
 static bool run_has_paged(const struct incident *i)
 {
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
-        if (page->done && i->at.to_assignee)
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
+        if (page->done && i->facts.shared.at.to_assignee)
             return true;
     }
     return deliveries_run_reached(&i->facts);
@@ -80,8 +80,8 @@ static struct only_unnamed find_only_unnamed(const struct global *g, const struc
 
 static bool is_steady_since_step(const struct incident *i, const struct report *report)
 {
-    return stream_cursors_has(&i->notified_known, report->stream->uuid, report->firing.steady.epoch,
-                              report->firing.steady.episode);
+    return stream_cursors_has(&i->facts.shared.notified_known, report->stream->uuid,
+                              report->firing.steady.epoch, report->firing.steady.episode);
 }
 
 static bool has_returned_since_step(const struct incident *i, const struct report *report)
@@ -117,7 +117,7 @@ static void review_relapses(const struct global *g, struct incident *i)
 
 void run_firings_review(const struct global *g, struct incident *i)
 {
-    bool has_run = i->at.step >= 0 && !incident_acked(i);
+    bool has_run = i->facts.shared.at.step >= 0 && !incident_acked(i);
 
     i->only_unnamed = has_run ? find_only_unnamed(g, i) : (struct only_unnamed){.is_set = false};
     i->relapse.is_set = false;
@@ -142,16 +142,17 @@ bool run_firings_have_ended(const struct global *g, const struct incident *i)
 {
     const struct report *report;
 
-    if (i->new_alerts.n == 0 || incident_acked(i))
+    if (i->facts.shared.new_alerts.n == 0 || incident_acked(i))
         return false;
     /* The next run is already due. */
-    if (i->at.step < 0 || restart_is_pending(&i->shared) || run_has_lost_firings(&i->shared))
+    if (i->facts.shared.at.step < 0 || restart_is_pending(&i->facts.shared) ||
+        run_has_lost_firings(&i->facts.shared))
         return false;
     /* The run has had a firing at all times since its last step. */
-    if (i->new_alerts.since_mono_ms <= i->step_mono_ms)
+    if (i->facts.shared.new_alerts.since_mono_ms <= i->step_mono_ms)
         return false;
     TAILQ_FOREACH (report, &i->reports, incident_link) {
-        if (continues_run(g, i, report, i->new_alerts.since_mono_ms))
+        if (continues_run(g, i, report, i->facts.shared.new_alerts.since_mono_ms))
             return false;
     }
     return unrelayed_firing_peer(g, i).n == 0;

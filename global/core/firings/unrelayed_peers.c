@@ -43,7 +43,7 @@ void unrelayed_write_cleared(struct json_writer *w, const struct global *g,
     const struct stream *skipped = NULL;
     const struct report *report;
 
-    if (i->firing_sites.n == i->sites.n || i->forced || !unrelayed_peer_exists(g))
+    if (i->firing_sites.n == i->sites.n || i->facts.shared.forced || !unrelayed_peer_exists(g))
         return;
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         const struct stream *s = report->stream;
@@ -68,7 +68,7 @@ void unrelayed_write_cleared(struct json_writer *w, const struct global *g,
     }
     if (cleared.n > 0)
         stream_cursors_write(w, "cleared", &cleared);
-    if (cleared.n > 0 && !i->resolved && i->ended_wall_ms > 0)
+    if (cleared.n > 0 && !i->facts.resolved && i->ended_wall_ms > 0)
         json_put_i64(w, "cleared_at_ms", i->ended_wall_ms);
     if (released.n > 0)
         stream_cursors_write(w, "released", &released);
@@ -84,7 +84,7 @@ void unrelayed_apply_cleared(struct global *g, struct incident *i, const struct 
     int64_t ended_wall_ms = node_now(g).wall_ms;
     struct report *report, *next;
 
-    if (i->resolved ||
+    if (i->facts.resolved ||
         JSON_GET(mirror, NULL, INTO_OBJECT("cleared", &o), INTO_OBJECT("released", &rows),
                  INTO("cleared_at_ms", &ended_wall_ms), INTO("ended_at_ms", &ended_wall_ms)) < 0 ||
         o == NULL)
@@ -110,7 +110,7 @@ void unrelayed_apply_cleared(struct global *g, struct incident *i, const struct 
 
 static bool needs_relay(const struct global *g, const struct report *report)
 {
-    return report->holds_open && report->incident != NULL && !report->incident->resolved &&
+    return report->holds_open && report->incident != NULL && !report->incident->facts.resolved &&
            report->incident->sites.n == 1 && report->incident->claim != CLAIM_OTHER &&
            report_may_page(report) && stream_connected(report->stream) &&
            node_status_peer_lost(g, report->stream->site) && unrelayed_peer_exists(g);
@@ -204,7 +204,7 @@ struct str unrelayed_firing_peer(const struct global *g, const struct incident *
     VEC_EACH (&i->sites, char *, name) {
         const struct node_status *f = NULL;
 
-        if (i->system != NULL || i->forced || node_hears_site(g, str_from(*name)))
+        if (i->system != NULL || i->facts.shared.forced || node_hears_site(g, str_from(*name)))
             continue;
         while ((f = node_status_next_on_duty(g, str_from(*name), f)) != NULL) {
             const struct mirror *m = mirror_find(g, node_status_name(f), incident_id(i));
@@ -219,7 +219,7 @@ struct str unrelayed_firing_peer(const struct global *g, const struct incident *
 
 bool unrelayed_peer_may_reopen(const struct global *g, const struct incident *i)
 {
-    if (i->system != NULL || i->forced || !node_status_lacks_peer(g) ||
+    if (i->system != NULL || i->facts.shared.forced || !node_status_lacks_peer(g) ||
         (i->ended_site != NULL && i->ended_site->duty) ||
         node_now(g).mono_ms - i->resolved_mono_ms >= REOPENING_WAIT_MS)
         return false;
@@ -251,7 +251,7 @@ bool unrelayed_peer_may_lack(const struct global *g, const struct incident *i, s
 
 bool unrelayed_peer_cannot_name(const struct global *g, const struct incident *i, struct str node)
 {
-    if (i->at.step < 0 || str_eq_c(node, node_name(g)) || node_status_relays(g, node))
+    if (i->facts.shared.at.step < 0 || str_eq_c(node, node_name(g)) || node_status_relays(g, node))
         return false;
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (!first->site->duty || !node_status_peer_lost(g, first->site))

@@ -12,7 +12,7 @@ struct str viewed_token(const struct global *g, const struct incident *i, struct
     struct str token = STR_EMPTY;
     const struct report *report;
 
-    if (i->resolved || incident_suppressed(g, i))
+    if (i->facts.resolved || incident_suppressed(g, i))
         return STR_EMPTY;
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         const struct firing f = report_firing(report);

@@ -44,7 +44,7 @@ void open_incidents_collect(const struct global *g, struct open_incidents *v, si
         /* `wakes` is not needed here, and setting it in advance skips its computation. */
         struct reach reach = {.wakes = true};
 
-        if (i->resolved)
+        if (i->facts.resolved)
             continue;
         reach_add_policy(&reach, i->team);
         VEC_EACH (&reach.schedules, const struct schedule *, s) {

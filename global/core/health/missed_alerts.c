@@ -148,8 +148,9 @@ static bool could_not_page(const struct report *report)
 {
     if (report->silenced || report->s.suppressed_until_wall_ms > 0)
         return false;
-    return !report->held || (!report->stream->site->duty && report->incident->at.step < 0 &&
-                             !report->incident->inhibition.active);
+    return !report->held ||
+           (!report->stream->site->duty && report->incident->facts.shared.at.step < 0 &&
+            !report->incident->inhibition.active);
 }
 
 static bool outlasts_wait_step(const struct report *report, const struct policy *p)
@@ -242,10 +243,11 @@ static bool was_handled(const struct global *g, const struct missed *x)
     if (d != NULL && d->mirror_generation > d->generation)
         return d->mirror_open ||
                past_wall_to_mono(g, d->mirror_resolved_wall_ms) >= x->began_mono_ms;
-    if (i == NULL || !i->resolved)
+    if (i == NULL || !i->facts.resolved)
         return i != NULL;
     return past_wall_to_mono(g, i->resolved_wall_ms) >= x->began_mono_ms &&
-           (!x->was_open || i->at.step >= 0 || i->acks.n > 0 || i->forced);
+           (!x->was_open || i->facts.shared.at.step >= 0 || i->facts.shared.acks.n > 0 ||
+            i->facts.shared.forced);
 }
 
 /* ---- alarms ---- */

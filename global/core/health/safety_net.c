@@ -94,7 +94,7 @@ static bool is_paged_on_standby(const struct global *g, const struct report *rep
  * must confirm it. The mirror of an incident at many sites may omit those records. */
 static bool has_accepted_page(const struct incident *i)
 {
-    return i->page_accepted && (i->paged.n > 0 || throttle_applies(i));
+    return i->facts.shared.page_accepted && (i->facts.paged.n > 0 || throttle_applies(i));
 }
 
 /* Older releases record no Message facts, and the mirror of an incident at many sites may omit
@@ -108,15 +108,15 @@ static bool receives_facts(const struct global *g, const struct report *report)
 /* Returns whether messages were compacted, or a page has no fact, as after an upgrade. */
 static bool lacks_facts(const struct incident *i)
 {
-    VEC_EACH (&i->paged, struct sent_page *const, page) {
+    VEC_EACH (&i->facts.paged, struct sent_page *const, page) {
         bool has_fact = false;
 
-        VEC_EACH (&i->messages, const struct message_fact, message)
+        VEC_EACH (&i->facts.messages, const struct message_fact, message)
             has_fact |= message->sent_wall_ms == (*page)->sent_wall_ms;
         if (!has_fact)
             return true;
     }
-    return i->messages.n == 0 || i->messages.v[0].clock > 1;
+    return i->facts.messages.n == 0 || i->facts.messages.v[0].clock > 1;
 }
 
 /* Nodes can disagree on whether a firing has begun a new generation. The paging node then has it in
@@ -143,8 +143,8 @@ static bool was_named(const struct global *g, const struct report *report)
         return is_in_previous_generation(g, report);
     if (!receives_facts(g, report))
         return true;
-    for (size_t n = i->messages.n; n-- > 0;) {
-        const struct message_fact *message = &i->messages.v[n];
+    for (size_t n = i->facts.messages.n; n-- > 0;) {
+        const struct message_fact *message = &i->facts.messages.v[n];
 
         if (!message->failed && report_is_in_set(g, report, &message->firings))
             return true;
@@ -198,24 +198,30 @@ static int64_t allowed_ms(const struct global *g, const struct incident *i)
     int64_t ms = SAFETY_NET_GRACE_MS + (p->steps[0].wait ? p->steps[0].delay_ms : 0) +
                  steps * (UNREACHED_STEP_MS + t->first_rule_ms) + t->first_rule_ms;
 
-    if (!has_accepted_page(i) && i->acks.n == 0)
+    if (!has_accepted_page(i) && i->facts.shared.acks.n == 0)
         return ms;
     /* M2: the firing waits for the next page of the current run, or for a new run. */
-    return ms + t->last_rule_ms + spacing_ms(i->new_alerts.rounds - i->new_alerts.earlier_rounds) +
-           max_i64(longest_delay_ms(p),
-                   i->at.phase > 0 ? longest_delay_ms(node_config(g)->root->policy) : 0);
+    return ms + t->last_rule_ms +
+           spacing_ms(i->facts.shared.new_alerts.rounds -
+                      i->facts.shared.new_alerts.earlier_rounds) +
+           max_i64(longest_delay_ms(p), i->facts.shared.at.phase > 0
+                                            ? longest_delay_ms(node_config(g)->root->policy)
+                                            : 0);
 }
 
 /* The wait starts again with a new firing or a new holder, and whenever a `wait` step begins. */
 static void renew_wait(struct report *report)
 {
     const struct incident *i = report->incident;
-    const uint64_t cause[] = {report->firing.first.epoch, report->firing.first.episode, i->owner.n};
+    const uint64_t cause[] = {report->firing.first.epoch, report->firing.first.episode,
+                              i->facts.shared.owner.n};
     uint64_t hash = xxh64(cause, sizeof(cause), str_hash(incident_id(i)));
 
     if (report->page_wait.cause != hash ||
-        (incident_is_at_wait_step(i) && report->page_wait.step_wall_ms != i->step_wall_ms))
-        report->page_wait = (struct page_wait){.cause = hash, .step_wall_ms = i->step_wall_ms};
+        (incident_is_at_wait_step(i) &&
+         report->page_wait.step_wall_ms != i->facts.shared.step_wall_ms))
+        report->page_wait =
+            (struct page_wait){.cause = hash, .step_wall_ms = i->facts.shared.step_wall_ms};
 }
 
 static bool is_overdue(const struct global *g, struct report *report, bool had_alarm)
@@ -286,8 +292,8 @@ static void raise_alarm(struct global *g, const struct report *report, struct ou
                               "An alert of team %s has been firing for at least %ld minutes, but "
                               "no one was paged for it. Contact the team about incident %.8s. The "
                               "alert is " STR_FMT ".",
-                              i->team_name, report->page_wait.waited_ms / MS_PER_MIN, i->id,
-                              STR_ARG(buf_str(&labels)));
+                              i->facts.shared.team_name, report->page_wait.waited_ms / MS_PER_MIN,
+                              i->id, STR_ARG(buf_str(&labels)));
     OUT_LOG(out, LOG_ERROR, "safety_net", SAFETY_NET_LOG_MESSAGE, KV("incident", incident_id(i)),
             KV("alert", arena_str(a, buf_str(&labels))));
     add_alarm(node_modules(g)->safety_net, incident_id(i), false);
@@ -313,7 +319,7 @@ static void check_report(struct global *g, struct safety_net *t, struct report *
     struct alarm *alarm;
 
     /* M9: an alert that has outlasted its incident needs a page once its suppression ends. */
-    if (!report->holds_open || report->incident == NULL || report->incident->forced)
+    if (!report->holds_open || report->incident == NULL || report->incident->facts.shared.forced)
         return;
     alarm = find_alarm(t, report->incident);
     if (!is_overdue(g, report, alarm != NULL && alarm->restored && report->opened_mono_ms == 0))
@@ -382,7 +388,7 @@ void safety_net_findings(const struct global *g, struct findings *f)
                      "Contact the team, and find the cause with \"tocsinctl explain\".",
                      "No one was paged for %zu firing alert%s in incident %.8s (%s) of team %s.",
                      t->overdue, t->overdue == 1 ? "" : "s, for example", i->id, i->title,
-                     i->team_name);
+                     i->facts.shared.team_name);
 }
 
 void safety_net_metrics(const struct global *g, struct metrics *m)

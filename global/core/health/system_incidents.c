@@ -58,7 +58,7 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
         g, key, &alert, STR("site-silent"), arena_fmt(a, "TocsinSiteSilent %s", site->name),
         TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is reachable again", out);
 
-    if (silent && i != NULL && !i->resolved)
+    if (silent && i != NULL && !i->facts.resolved)
         (void)incident_add_site(i, str_from(site->name));
 }
 
@@ -217,7 +217,7 @@ void incident_on_job_failure(struct global *g, const struct monitor *m, bool is_
     const struct dedup *d = find_key(g, key);
 
     /* A manual resolve applies only to earlier failures, so end its alert before a new one. */
-    if (d != NULL && (!failed || (is_new && d->last != NULL && d->last->resolved)))
+    if (d != NULL && (!failed || (is_new && d->last != NULL && d->last->facts.resolved)))
         update_job_failure(g, m, key, false, out);
     if (failed)
         update_job_failure(g, m, key, true, out);

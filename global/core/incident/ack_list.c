@@ -8,7 +8,7 @@
 
 const struct ack *ack_find(const struct incident *i, struct str id)
 {
-    return ack_list_find(&i->acks, id);
+    return ack_list_find(&i->facts.shared.acks, id);
 }
 
 void comment_set(char **to, struct str comment)
@@ -20,12 +20,12 @@ void comment_set(char **to, struct str comment)
 
 const struct ack *ack_current_snooze(const struct incident *i)
 {
-    return ack_list_next_snooze(&i->acks);
+    return ack_list_next_snooze(&i->facts.shared.acks);
 }
 
 const struct ack *ack_announced_snooze(const struct incident *i)
 {
-    return ack_list_snoozes_all(&i->acks) ? ack_current_snooze(i) : NULL;
+    return ack_list_snoozes_all(&i->facts.shared.acks) ? ack_current_snooze(i) : NULL;
 }
 
 int64_t ack_snooze_end_wall_ms(const struct global *g, const struct ack *snooze)
@@ -67,7 +67,7 @@ void ack_log(const struct incident *i, const struct ack *a, const char *cause, s
 
 void acks_note_users(const struct global *g, struct incident *i)
 {
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->by_user &&
             global_config_user_with_access(node_config(g), str_from(a->user)) != NULL)
             facts_answer_is_by_user(&i->facts, a);

@@ -88,13 +88,13 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
     /* Another node may have reassigned the incident while this node was down. */
     if (action_is(d, ACTION_REASSIGNED) && node_config(g)->nodes_n > 1)
         since_mono_ms = max_i64(since_mono_ms, node_context(g)->started_mono_ms);
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!action_is(d, ACTION_NOTE))
             since_mono_ms = max_i64(since_mono_ms, a->at_mono_ms - 1);
     }
 
-    for (size_t n = i->actions.n; n-- > 0;) {
-        const struct incident_action *other = &i->actions.v[n];
+    for (size_t n = i->facts.actions.n; n-- > 0;) {
+        const struct incident_action *other = &i->facts.actions.v[n];
 
         if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
             strcmp(other->text, d->text) == 0 && strcmp(other->target_kind, d->target_kind) == 0 &&
@@ -124,8 +124,9 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
     if (d->id[0] == '\0')
         memcpy(d->id, hex, sizeof(d->id) - 1);
     d->at_wall_ms = node_now(g).wall_ms;
-    if (i->actions.n > 0) /* Sort after all known actions, even if the clocks disagree. */
-        d->at_wall_ms = max_i64(d->at_wall_ms, i->actions.v[i->actions.n - 1].at_wall_ms + 1);
+    if (i->facts.actions.n > 0) /* Sort after all known actions, even if the clocks disagree. */
+        d->at_wall_ms =
+            max_i64(d->at_wall_ms, i->facts.actions.v[i->facts.actions.n - 1].at_wall_ms + 1);
     d->received_mono_ms = node_now(g).mono_ms;
     (void)facts_add_action(&i->facts, d);
     state_of(g)->counts[action_kind(d)]++;
@@ -143,13 +144,13 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
  * state, so that edges can expire the mirror once the incident is resolved. */
 static void write_body(struct json_writer *w, const struct incident *i, size_t first)
 {
-    JSON_PUT(w, KV("state", i->resolved ? STR("resolved") : STR("open")));
-    if (i->resolved)
+    JSON_PUT(w, KV("state", i->facts.resolved ? STR("resolved") : STR("open")));
+    if (i->facts.resolved)
         JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
     json_key_array(w, "deeds");
-    for (size_t n = first; n < i->actions.n; n++) {
+    for (size_t n = first; n < i->facts.actions.n; n++) {
         json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, &i->actions.v[n]);
+        JSON_PUT_FIELDS(w, fields, &i->facts.actions.v[n]);
         json_close_object(w);
     }
     json_close_array(w);
@@ -157,7 +158,7 @@ static void write_body(struct json_writer *w, const struct incident *i, size_t f
 
 void actions_publish(struct global *g, const struct incident *i, struct out *out)
 {
-    bool fits = i->actions.n == 0;
+    bool fits = i->facts.actions.n == 0;
 
     for (size_t first = 0; !fits; first++) {
         /* Omit the oldest actions until the body fits. Only texts with many escaped characters can
@@ -261,7 +262,7 @@ void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out
 
 void actions_forget(struct global *g, const struct incident *i, struct out *out)
 {
-    if (i->actions.n > 0)
+    if (i->facts.actions.n > 0)
         mirror_forget(g, mirror_name(&action_mirror_kind, incident_id(i), out_arena(out)), out);
 }
 
@@ -284,8 +285,8 @@ void actions_metrics(const struct global *g, struct metrics *m)
 
 void action_set_position(const struct incident *i, struct incident_action *d)
 {
-    d->at.run = i->at.run;
-    d->at.phase = i->at.phase;
-    d->at.round = i->at.round;
-    d->at.step = i->at.step;
+    d->at.run = i->facts.shared.at.run;
+    d->at.phase = i->facts.shared.at.phase;
+    d->at.round = i->facts.shared.at.round;
+    d->at.step = i->facts.shared.at.step;
 }

@@ -68,14 +68,15 @@ void forced_alerts_remove_resolved(struct incident *i, const struct report *repo
  * alert is firing again, so its episode numbers take precedence. */
 bool forced_alerts_contain(const struct incident *i, const struct report *report)
 {
-    const struct stream_cursors *known = &i->notified_known;
+    const struct stream_cursors *known = &i->facts.shared.notified_known;
 
     /* A backlog can contain earlier firings, which the user's node had already received. A firing
      * that is in the incident already may instead have been paged by a partitioned node. */
-    if (i->forced && (report->incident != i || report->joined.episode != report->s.episode) &&
+    if (i->facts.shared.forced &&
+        (report->incident != i || report->joined.episode != report->s.episode) &&
         stream_cursors_has(known, report->stream->uuid, report->s.epoch, report->s.episode))
         return true;
-    if (!i->forced || find(&i->forced_alerts, firing_id(report)) == i->forced_alerts.n)
+    if (!i->facts.shared.forced || find(&i->forced_alerts, firing_id(report)) == i->forced_alerts.n)
         return false;
     if (report->incident == i && report->joined.epoch == report->s.epoch &&
         report->joined.episode != report->s.episode)
@@ -85,10 +86,10 @@ bool forced_alerts_contain(const struct incident *i, const struct report *report
 
 bool forced_alerts_match_exactly(const struct incident *i, const struct report *report)
 {
-    return i != NULL && i->forced &&
+    return i != NULL && i->facts.shared.forced &&
            find(&i->forced_alerts, firing_id(report)) < i->forced_alerts.n &&
-           stream_cursors_has(&i->notified_known, report->stream->uuid, report->s.epoch,
-                              report->s.episode);
+           stream_cursors_has(&i->facts.shared.notified_known, report->stream->uuid,
+                              report->s.epoch, report->s.episode);
 }
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)

@@ -75,8 +75,9 @@ void gaps_note_report(const struct global *g, struct incident *i, const struct r
     }
     gaps_add_episode(i, episode);
     i->activity.has_doubts |= report->s.in_doubt;
-    if (!i->forced && (ended_wall_ms > 0 ? i->ended_site == NULL || ended_wall_ms > i->ended_wall_ms
-                                         : !i->resolved)) {
+    if (!i->facts.shared.forced &&
+        (ended_wall_ms > 0 ? i->ended_site == NULL || ended_wall_ms > i->ended_wall_ms
+                           : !i->facts.resolved)) {
         i->ended_site = ended_wall_ms > 0 ? report->stream->site : NULL;
         i->ended_wall_ms = ended_wall_ms;
     }
@@ -88,7 +89,7 @@ void gaps_note_standings(const struct global *g, struct incident *i)
 
     if (i->standings.had_only_bystanders && has_others)
         gaps_close(i, node_now(g).mono_ms);
-    i->standings.had_only_bystanders = !i->resolved && !has_others;
+    i->standings.had_only_bystanders = !i->facts.resolved && !has_others;
 }
 
 void gaps_note_remote_end(const struct global *g, struct incident *i, int64_t ended_wall_ms)
@@ -181,8 +182,9 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
 
 bool gap_ends_firings(const struct global *g, const struct incident *i, int64_t gap_ms)
 {
-    return gap_ms >= reopen_resolved_delay_ms(i->flapping || sent_pages_have_reopened(&i->paged),
-                                              node_config(g)->reopen_window_ms);
+    return gap_ms >=
+           reopen_resolved_delay_ms(i->flapping || sent_pages_have_reopened(&i->facts.paged),
+                                    node_config(g)->reopen_window_ms);
 }
 
 /* ---- resolved incidents ---- */
@@ -212,8 +214,8 @@ bool incident_is_in_gap(const struct global *g, const struct incident *i)
     int64_t window_ms = node_config(g)->reopen_window_ms;
     int64_t idle_ms = node_now(g).mono_ms - incident_idle_since_mono(i);
 
-    return i->resolved && !i->forced && idle_ms < window_ms && !system_alert_is_manual(i->system) &&
-           dedup_find(g, str_from(i->dedup_key))->last == i &&
+    return i->facts.resolved && !i->facts.shared.forced && idle_ms < window_ms &&
+           !system_alert_is_manual(i->system) && dedup_find(g, str_from(i->dedup_key))->last == i &&
            (idle_ms < reopen_resolved_delay_ms(i->flapping, window_ms) ||
             node_now(g).mono_ms < incident_doubt_until_mono(g, i));
 }
@@ -225,7 +227,7 @@ int64_t incident_end_wall_ms(const struct incident *i)
 
 int64_t incident_end_backlog_ms(const struct incident *i)
 {
-    if (i->forced)
+    if (i->facts.shared.forced)
         return i->ended_wall_ms > 0 ? max_i64(0, i->resolved_wall_ms - i->ended_wall_ms) : 0;
-    return i->resolved ? max_i64(0, i->resolved_mono_ms - incident_idle_since_mono(i)) : 0;
+    return i->facts.resolved ? max_i64(0, i->resolved_mono_ms - incident_idle_since_mono(i)) : 0;
 }

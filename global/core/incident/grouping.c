@@ -61,7 +61,8 @@ static void add_detail(struct buf *b, const struct incident *i, struct str name,
 {
     /* Titles are shown together with the site, the team and the severity. */
     if (value.n == 0 || str_eq_c(name, "alertname") || str_eq_c(name, "site") ||
-        str_eq_c(name, "severity") || str_eq_c(value, i->team_name) || str_eq_c(value, i->title))
+        str_eq_c(name, "severity") || str_eq_c(value, i->facts.shared.team_name) ||
+        str_eq_c(value, i->title))
         return;
     buf_add_fmt(b, "%s" STR_FMT, b->n > 0 ? ", " : "", STR_ARG(value));
 }

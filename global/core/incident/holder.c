@@ -9,9 +9,9 @@ struct holder incident_holder(const struct global *g, const struct incident *i)
 {
     struct holder ret = {.team = i->team};
 
-    if (i->owner.user[0] != '\0') {
-        ret.user = global_config_find_user(node_config(g), str_from(i->owner.user));
-    } else if (i->owner.run == 0 && system_alert_is_manual(i->system)) {
+    if (i->facts.shared.owner.user[0] != '\0') {
+        ret.user = global_config_find_user(node_config(g), str_from(i->facts.shared.owner.user));
+    } else if (i->facts.shared.owner.run == 0 && system_alert_is_manual(i->system)) {
         struct manual_recipient to = manual_recipient_of(i->system->labels);
 
         if (strcmp(to.kind, "schedule") == 0)
@@ -29,8 +29,8 @@ bool incident_has_assignee(const struct global *g, const struct incident *i)
 
 const struct team *incident_assigned_team(const struct global *g, const struct incident *i)
 {
-    return i != NULL && i->owner.run > 0
-               ? global_config_find_team(node_config(g), str_from(i->team_name))
+    return i != NULL && i->facts.shared.owner.run > 0
+               ? global_config_find_team(node_config(g), str_from(i->facts.shared.team_name))
                : NULL;
 }
 

@@ -52,23 +52,23 @@ struct str incident_id(const struct incident *i)
 
 bool incident_has_ack(const struct incident *i)
 {
-    return answers_exist(&i->shared);
+    return answers_exist(&i->facts.shared);
 }
 
 bool incident_acked(const struct incident *i)
 {
-    return answers_stop_run(&i->shared);
+    return answers_stop_run(&i->facts.shared);
 }
 
 bool incident_is_at_wait_step(const struct incident *i)
 {
-    return i->at.phase == 0 && position_step(&i->at, true) == 0 && !i->at.to_acker &&
-           i->team->policy->steps[0].wait;
+    return i->facts.shared.at.phase == 0 && position_step(&i->facts.shared.at, true) == 0 &&
+           !i->facts.shared.at.to_acker && i->team->policy->steps[0].wait;
 }
 
 const char *incident_state(const struct incident *i)
 {
-    return i->resolved ? "resolved" : incident_acked(i) ? "acknowledged" : "triggered";
+    return i->facts.resolved ? "resolved" : incident_acked(i) ? "acknowledged" : "triggered";
 }
 
 unsigned incident_severity(const struct global *g, const struct incident *i)
@@ -169,7 +169,7 @@ void incident_log(const struct incident *i, struct out *out, const char *cause)
                                          .cause = str_from(cause)});
     OUT_LOG(out, LOG_INFO, COMPONENT, "incident changed", KV("incident", incident_id(i)),
             KV("change", cause), KV("title", str_from(i->title)),
-            KV("team", str_from(i->team_name)), KV("generation", i->generation),
+            KV("team", str_from(i->facts.shared.team_name)), KV("generation", i->generation),
             KV("sites", i->sites.n));
 }
 
@@ -205,9 +205,9 @@ void incident_record_known_rows(struct incident *i)
 
 struct firing_set incident_stepped_firings(const struct incident *i)
 {
-    return (struct firing_set){.rows = i->notified_known,
-                               .omits_wall_ms =
-                                   i->standings.has_left_out ? max_i64(1, i->step_wall_ms) : 0};
+    return (struct firing_set){
+        .rows = i->facts.shared.notified_known,
+        .omits_wall_ms = i->standings.has_left_out ? max_i64(1, i->facts.shared.step_wall_ms) : 0};
 }
 
 /* ---- identity and configuration ---- */
@@ -235,7 +235,8 @@ const struct team *team_common_ancestor(const struct team *a, const struct team 
 
 const struct team *incident_expected_owner(const struct global *g, const struct incident *i)
 {
-    const struct team *current = global_config_find_team(node_config(g), str_from(i->team_name));
+    const struct team *current =
+        global_config_find_team(node_config(g), str_from(i->facts.shared.team_name));
     const struct team *all = NULL;
     const struct report *report;
 
@@ -258,7 +259,7 @@ const struct team *incident_expected_owner(const struct global *g, const struct 
  * found. */
 void incident_bind(struct global *g, struct incident *i)
 {
-    i->team = global_config_find_team(node_config(g), str_from(i->team_name));
+    i->team = global_config_find_team(node_config(g), str_from(i->facts.shared.team_name));
     if (i->team == NULL)
         i->team = incident_expected_owner(g, i);
     if (i->team == NULL)

@@ -85,12 +85,7 @@ struct incident_inhibition {
  * by the file that maintains them. */
 struct incident {
     /* ---- the facts, which are read-only here (common/core/escalation/facts/record.h) ---- */
-    union {
-        struct incident_facts facts;
-        struct {
-            INCIDENT_FACTS_MEMBERS
-        };
-    };
+    struct incident_facts facts;
 
     /* ---- incident/incident_table.c: identity, indexes and queues ---- */
     char id[INCIDENT_ID_N + 1];

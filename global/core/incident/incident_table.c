@@ -121,7 +121,7 @@ struct incident *incident_new(struct global *g, struct dedup *d, uint64_t genera
 
     memcpy(i->dedup_key, d->key, DEDUP_KEY_N);
     i->generation = generation;
-    shared_incident_init(&i->shared);
+    shared_incident_init(&i->facts.shared);
     TAILQ_INIT(&i->reports);
     TAILQ_INIT(&i->holding);
     TAILQ_INIT(&i->pages);

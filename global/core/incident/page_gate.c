@@ -9,16 +9,16 @@
 
 bool incident_outranks(const struct incident *i)
 {
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (d->outranks && action_is_open(&i->facts, d))
             return true;
     }
-    return i->acks.n == 0 && system_alert_is_manual(i->system);
+    return i->facts.shared.acks.n == 0 && system_alert_is_manual(i->system);
 }
 
 bool incident_has_open_request(const struct incident *i)
 {
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (action_is_open(&i->facts, d))
             return true;
     }
@@ -50,7 +50,7 @@ bool incident_suppressed(const struct global *g, const struct incident *i)
 
 enum page_gate incident_gate(const struct global *g, const struct incident *i)
 {
-    if (i->resolved)
+    if (i->facts.resolved)
         return GATE_RESOLVED;
     if (incident_suppressed(g, i))
         return i->inhibition.active ? GATE_INHIBITED : GATE_ALERTS_SUPPRESSED;

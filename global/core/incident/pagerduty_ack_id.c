@@ -19,7 +19,7 @@ bool pagerduty_page_was_resolved(const struct incident *i, struct str key)
     char id[PAGERDUTY_ACK_PREFIX_N + 17];
 
     pagerduty_ack_id(key, "", id);
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked && strncmp(a->id, id, PAGERDUTY_ACK_PREFIX_N) == 0 && a->comment != NULL &&
             strcmp(a->comment, PAGERDUTY_RESOLVED_COMMENT) == 0)
             return true;

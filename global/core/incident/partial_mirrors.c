@@ -66,7 +66,7 @@ static void index_alerts(struct splitter *s, const struct incident *i)
         uint64_t site = site_id(report->stream->site);
 
         *VEC_PUSH(&s->alerts) = (struct alert_site){firing_alert_id(name, report->fp), site};
-        if (i->forced)
+        if (i->facts.shared.forced)
             *VEC_PUSH(&s->alerts) = (struct alert_site){
                 standby_site_firing_id(name, report->fp, report->s.starts_wall_ms), site};
     }
@@ -273,7 +273,7 @@ struct mirror_wire mirror_part_for_site(const struct global *g, struct mirror *m
     struct buf b CLEARED = BUF_EMPTY;
     char *mac;
 
-    if (i == NULL || (i->acks.n == 0 && !i->forced))
+    if (i == NULL || (i->facts.shared.acks.n == 0 && !i->facts.shared.forced))
         return abridged;
     if (m->pieces == NULL)
         m->pieces = split(g, i, abridged.body);

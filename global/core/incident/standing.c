@@ -45,8 +45,8 @@ bool standing_update(const struct global *g, struct report *report)
     if (standing_is_suppressed(report) == report_is_left_out(report))
         return false;
     /* For a resolved incident, a bystander begins to fire when its suppression ends. */
-    if (report_is_bystander(report) && report->incident != NULL && report->incident->resolved &&
-        !report->incident->forced) {
+    if (report_is_bystander(report) && report->incident != NULL &&
+        report->incident->facts.resolved && !report->incident->facts.shared.forced) {
         report->firing.previous = (struct time_span){LONG_AGO_MS, LONG_AGO_MS};
         if (report->suppression.spans_gap)
             report->firing.episode.from_mono_ms = report->incident->newest_episode_mono_ms =
@@ -66,7 +66,7 @@ size_t incident_involved_count(const struct incident *i)
 
 bool incident_holds_bystanders(const struct incident *i)
 {
-    return i->resolved && !i->forced && !TAILQ_EMPTY(&i->holding);
+    return i->facts.resolved && !i->facts.shared.forced && !TAILQ_EMPTY(&i->holding);
 }
 
 int64_t incident_bystanders_move_mono(const struct global *g, const struct incident *i)
@@ -79,7 +79,7 @@ size_t incident_left_count(const struct incident *i)
     size_t n = i->standings.moved;
     const struct report *report;
 
-    if (!i->resolved || i->forced)
+    if (!i->facts.resolved || i->facts.shared.forced)
         return 0;
     TAILQ_FOREACH (report, &i->holding, holding_link)
         n += !report_is_duplicate(report, i);

@@ -101,7 +101,7 @@ static bool is_due(const struct incident *i)
     if (t->n <= MIRRORED_ENTRIES && !t->omitted_from_mirror)
         return false;
     return t->published == 0 || t->next - t->published >= PUBLISH_EVERY || t->omitted_from_mirror ||
-           t->published_resolved != i->resolved;
+           t->published_resolved != i->facts.resolved;
 }
 
 /* Writes the mirror body with all entries, and returns false if it is too large. The body includes
@@ -113,8 +113,8 @@ static bool write_all(struct buf *b, const struct incident *i)
     buf_init(b, MIRROR_BODY_MAX);
     json_writer_init(&w, b);
     json_open_object(&w);
-    JSON_PUT(&w, KV("state", i->resolved ? STR("resolved") : STR("open")));
-    if (i->resolved)
+    JSON_PUT(&w, KV("state", i->facts.resolved ? STR("resolved") : STR("open")));
+    if (i->facts.resolved)
         JSON_PUT(&w, KV("resolved_at_ms", i->resolved_wall_ms));
     write_log(&w, &i->timeline, 0);
     json_close_object(&w);
@@ -137,7 +137,7 @@ void timeline_publish(struct global *g, struct incident *i, struct out *out)
     mirror_publish(g, &timeline_mirror_kind, incident_id(i), buf_str(&b), out);
     buf_clear(&b);
     t->published = t->next;
-    t->published_resolved = i->resolved;
+    t->published_resolved = i->facts.resolved;
 }
 
 bool timeline_mirror_is_empty(const struct mirror *m, struct str body)

@@ -48,7 +48,7 @@ void urgency_bind(const struct global *g, struct incident *i)
 
 static bool was_raised(const struct incident *i)
 {
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (d->urgent)
             return true;
     }
@@ -168,7 +168,8 @@ int64_t urgency_restart_mono(const struct global *g, const struct incident *i, b
 
     if (h == NULL || (rule->outside_hours == OUTSIDE_HOURS_LOW && is_always_low(g, i, rule)))
         return TIME_NEVER;
-    step_ms = clamp_i64(i->step_wall_ms, now.wall_ms - SUPPORT_GAP_MAX_MS, now.wall_ms);
+    step_ms =
+        clamp_i64(i->facts.shared.step_wall_ms, now.wall_ms - SUPPORT_GAP_MAX_MS, now.wall_ms);
     end_ms = support_hours_end(h, step_ms, zones(g));
     /* A policy that has ended within support hours has not been affected by them. */
     if (end_ms == TIME_NEVER || (has_ended && end_ms > step_ms))

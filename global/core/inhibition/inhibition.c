@@ -133,7 +133,7 @@ void inhibitions_on_config(struct global *g)
     rule_index_free(t->index);
     t->index = node_config(g)->inhibitions_n > 0 ? rule_index_new(node_config(g)) : NULL;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (!i->resolved || i->inhibition.active || outlasts_resolve(g, i))
+        if (!i->facts.resolved || i->inhibition.active || outlasts_resolve(g, i))
             inhibition_review(g, i);
     }
 }
@@ -179,8 +179,8 @@ static bool has_ended(const struct global *g, const struct incident *i)
 {
     const struct report *report;
 
-    if (i->resolved || !incident_alerts_suppressed(g, i))
-        return i->resolved;
+    if (i->facts.resolved || !incident_alerts_suppressed(g, i))
+        return i->facts.resolved;
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         if (report->stopped_mono_ms >= node_now(g).mono_ms &&
             node_now(g).wall_ms - report->s.ends_wall_ms < INHIBITION_WAIT_MS)
@@ -211,7 +211,7 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
             node_now(g).mono_ms -
             min_i64(incident_end_backlog_ms(i), INHIBITION_LINGER_MS - INHIBITION_WAIT_MS);
     /* M5: a resolve in doubt counts once the doubt or the firing ends. */
-    if (i->inhibition.source_mono_ms != 0 && !i->forced)
+    if (i->inhibition.source_mono_ms != 0 && !i->facts.shared.forced)
         i->inhibition.source_mono_ms =
             max_i64(min_i64(i->inhibition.source_mono_ms, node_now(g).mono_ms),
                     incident_doubt_until_mono(g, i));
@@ -219,16 +219,16 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
         i->inhibition.was_source = !i->inhibition.was_source;
         incident_changed(g, i);
     }
-    if (i->resolved && !outlasts_resolve(g, i))
+    if (i->facts.resolved && !outlasts_resolve(g, i))
         rule_index_remove(t->index, &e->index);
     else
-        rule_index_update(g, t->index, &e->index, !i->resolved && may_be_inhibited(g, i));
+        rule_index_update(g, t->index, &e->index, !i->facts.resolved && may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
     e->state = !is_source || t->suspended ? SOURCE_NONE
                : outlasts_resolve(g, i)   ? SOURCE_ACTIVE
                                           : source_state_of(g, i);
     /* The minute has passed during an outage, so the targets only wait for their own resolves. */
-    if (e->state == SOURCE_ACTIVE && i->resolved &&
+    if (e->state == SOURCE_ACTIVE && i->facts.resolved &&
         i->resolved_mono_ms - i->inhibition.source_mono_ms >=
             INHIBITION_LINGER_MS - INHIBITION_WAIT_MS)
         e->state = SOURCE_STARTING;
@@ -274,8 +274,8 @@ static int64_t wait_until(const struct global *g, const struct inhibition_entry 
 
     if (!rule_index_covers(&e->index, BIT(RANK_ACTIVE) | BIT(RANK_STARTING), NULL))
         return 0;
-    if (i->inhibition.active ||
-        ((i->at.step < 0 || incident_step_is_interrupted(i)) && !i->inhibition.has_waited))
+    if (i->inhibition.active || ((i->facts.shared.at.step < 0 || incident_step_is_interrupted(i)) &&
+                                 !i->inhibition.has_waited))
         return node_now(g).mono_ms + INHIBITION_WAIT_MS;
     return i->inhibition.wait_until_mono_ms;
 }
@@ -296,7 +296,7 @@ static void update_target(struct global *g, const struct inhibition_entry *e, st
     was->has_waited = e->index.targets.n > 0 && (was->has_waited || until != 0);
     if (active)
         inhibition_record_start(g, i, &sources.v[0], out);
-    else if (!i->resolved && until <= node_now(g).mono_ms)
+    else if (!i->facts.resolved && until <= node_now(g).mono_ms)
         inhibition_record_end(g, i, out);
     VEC_CLEAR(&sources);
 }

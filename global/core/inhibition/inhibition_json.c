@@ -13,7 +13,7 @@ static size_t put_list(struct json_writer *w, const char *key, const struct inde
     for (size_t n = 0; n < list->n && n < max; n++) {
         const struct incident *i = list->v[n].entry->incident;
 
-        JSON_OBJECT(w, KV("id", incident_id(i)), KV("team", i->team_name),
+        JSON_OBJECT(w, KV("id", incident_id(i)), KV("team", i->facts.shared.team_name),
                     KV("rule", list->v[n].rule->name), KV("title", i->title));
     }
     json_close_array(w);

@@ -29,7 +29,7 @@ static bool has_reached_person(const struct global *g, const struct incident *i)
     /* A page from before a suppression does not count, because its step is about to be repeated. */
     if (incident_step_is_interrupted(i))
         return false;
-    VEC_EACH (&i->notified, const struct notified_receiver, r) {
+    VEC_EACH (&i->facts.notified, const struct notified_receiver, r) {
         if (r->accepted && is_person(g, r->name) &&
             !deliveries_target_failed(&i->facts, str_from(r->name)))
             return true;
@@ -44,7 +44,7 @@ static bool is_page_under_way(const struct global *g, const struct incident *i, 
     bool any = due_mono_ms <= node_now(g).mono_ms;
     bool is_reloaded = node_now(g).mono_ms - node_context(g)->configured_mono_ms < TAKEOVER_MS;
 
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         if (step_page_reached_nobody(&i->facts, page))
             return false;
         /* If a reload has just removed the recipient, the paging node is paging the successor. */
@@ -82,7 +82,7 @@ static enum source_state state_of(const struct global *g, const struct incident 
 {
     int64_t due_mono_ms;
 
-    if (i->resolved || incident_is_low_urgency(g, i) || !is_confirmed(g, i))
+    if (i->facts.resolved || incident_is_low_urgency(g, i) || !is_confirmed(g, i))
         return SOURCE_NONE;
     if (incident_suppressed(g, i))
         /* It is indexed only while its alerts are changing. */

@@ -85,13 +85,14 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
         named_add_known(g, i, &a->firings);
     viewed_add(g, i, scope.viewed, &a->firings);
     a->message_wall_ms = scope.sent_wall_ms;
-    a->gaps = i->ends.gaps;
-    a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&i->acks) &&
+    a->gaps = i->facts.shared.ends.gaps;
+    a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&i->facts.shared.acks) &&
                       ack_coverage_lacks_any(g, i, &a->firings, false);
     a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
     /* An earlier message does not answer the current page about new alerts. */
-    a->run = i->at.run - (i->at.run > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
-                          !covers_new_alerts(g, i, a));
+    a->run =
+        i->facts.shared.at.run - (i->facts.shared.at.run > 0 && i->facts.shared.new_alerts.n > 0 &&
+                                  !incident_acked(i) && !covers_new_alerts(g, i, a));
     older_export_ack(g, i, a);
     if (a->snooze_ms > 0 && scope.message == NULL)
         unlist_ended_alerts(g, i, a);
@@ -145,10 +146,10 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
     if (actions_last_request(&i->facts) !=
         NULL) /* Follow that request even if the clocks disagree. */
         at_wall_ms = max_i64(at_wall_ms, actions_last_request(&i->facts)->at_wall_ms);
-    VEC_EACH (&i->acks, const struct ack, other) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, other) {
         /* A full list evicts its oldest ack, and the order of snoozes matters, so make this ack
          * the newest even if the clocks disagree. */
-        if (i->acks.n >= INCIDENT_ACKS_MAX || (snooze_ms > 0 && !other->revoked))
+        if (i->facts.shared.acks.n >= INCIDENT_ACKS_MAX || (snooze_ms > 0 && !other->revoked))
             at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));
     }
     sha256_hex(text.p, text.n, hex);
@@ -211,7 +212,8 @@ void digest_acknowledge(struct global *g, const struct digest_members *reports, 
             continue;
         }
         open[open_n++] = i;
-        if (incident_awaits_ack(g, i, user) || (i->new_alerts.n > 0 && outdated == NULL)) {
+        if (incident_awaits_ack(g, i, user) ||
+            (i->facts.shared.new_alerts.n > 0 && outdated == NULL)) {
             incident_answer(g, i, user, comment, 0, scope, out);
             counts.acknowledged++;
         } else {

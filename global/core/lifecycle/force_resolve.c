@@ -20,7 +20,7 @@ void incident_force_resolve(struct global *g, struct incident *i, struct str use
     i->ended_wall_ms = 0;
     comment_set(&i->forced_by, user);
     comment_set(&i->forced_comment, comment);
-    if (!i->resolved)
+    if (!i->facts.resolved)
         lifecycle_resolve(g, i, "resolved",
                           comment.n > 0 ? arena_fmt(out_arena(out), STR_FMT, STR_ARG(comment)).p
                                         : "resolved manually",
@@ -52,14 +52,14 @@ static void carry_answers(struct global *g, const struct incident *from,
 {
     struct incident *to = report->incident;
 
-    VEC_EACH (&from->acks, const struct ack, a) {
+    VEC_EACH (&from->facts.shared.acks, const struct ack, a) {
         struct ack copy = *a;
 
         if (a->revoked || a->lapsed || ack_find(to, str_from(a->id)) != NULL ||
             !report_episode_is_in_set(report, &a->firings))
             continue;
-        copy.gaps = to->ends.gaps;
-        copy.run = to->at.run;
+        copy.gaps = to->facts.shared.ends.gaps;
+        copy.run = to->facts.shared.at.run;
         (void)facts_add_answer(&to->facts, &copy, node_now(g));
         acks_note_users(g, to);
         ack_coverage_review(g, to);
@@ -96,7 +96,7 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
 
     TAILQ_FOREACH (report, &other->holding, holding_link)
         all_forced = all_forced && forced_alerts_contain(i, report);
-    if (all_forced && !other->resolved)
+    if (all_forced && !other->facts.resolved)
         lifecycle_resolve(g, other, "superseded",
                           "a later occurrence of the incident was resolved manually", STR_EMPTY,
                           out);
@@ -116,7 +116,7 @@ void incident_undo_force_resolve(struct global *g, struct incident *i, struct ou
     facts_set_forced(&i->facts, false);
     i->forced_alerts.n = 0;
     incident_changed(g, i);
-    if (i->resolved && dedup_get(g, str_from(i->dedup_key))->last == i) {
+    if (i->facts.resolved && dedup_get(g, str_from(i->dedup_key))->last == i) {
         lifecycle_reopen(g, i, out);
         incident_resolve_if_idle(g, i, "all alerts are resolved", out);
         return;

@@ -65,9 +65,11 @@ bool incident_resolved_elsewhere(const struct global *g, const struct report *re
 
 bool generation_is_untouched(const struct global *g, const struct incident *i)
 {
-    return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.run == 0 &&
-           i->acks.n == 0 && i->owner.n == 0 && i->actions.n == 0 && i->paged.n == 0 &&
-           !i->forced && i->known_as.n == 0 && /* No edge on standby has paged for it either. */
+    return node_config(g)->nodes_n > 1 && i->system == NULL && i->facts.shared.at.step < 0 &&
+           i->facts.shared.at.run == 0 && i->facts.shared.acks.n == 0 &&
+           i->facts.shared.owner.n == 0 && i->facts.actions.n == 0 && i->facts.paged.n == 0 &&
+           !i->facts.shared.forced &&
+           i->known_as.n == 0 && /* No edge on standby has paged for it either. */
            !i->recovered;
 }
 
@@ -121,7 +123,8 @@ int64_t generation_gap_ms(const struct global *g, const struct incident *last,
         report->s.starts_wall_ms >= last->resolved_wall_ms + node_config(g)->reopen_window_ms)
         return node_config(g)->reopen_window_ms;
     /* An episode that a forced resolve has covered did not keep a later incident open. */
-    if (report->incident != NULL && report->incident != last && report->incident->forced)
+    if (report->incident != NULL && report->incident != last &&
+        report->incident->facts.shared.forced)
         return max_i64(0, report_joins_mono(g, last, report) - incident_idle_since_mono(last));
     /* The time that the alert has spent in a backlog is not part of the gap. */
     return max_i64(0, report_gap_ms(report, last->ended_wall_ms,
@@ -137,12 +140,13 @@ bool generation_continues(const struct global *g, const struct dedup *d,
 
     if (d->mirror_generation > d->generation)
         return d->mirror_open || reopens(g, d->mirror_resolved_wall_ms, d->mirror_forced);
-    if (i == NULL || !i->resolved)
+    if (i == NULL || !i->facts.resolved)
         return i != NULL;
     if (!report->s.firing && report->s.first_seen_wall_ms <= i->resolved_wall_ms)
         return true;
-    return i->forced ? forced_alerts_contain(i, report)
-                     : generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms;
+    return i->facts.shared.forced
+               ? forced_alerts_contain(i, report)
+               : generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms;
 }
 
 struct dedup *generation_key_for(struct global *g, struct str key, const struct report *report)
@@ -150,11 +154,11 @@ struct dedup *generation_key_for(struct global *g, struct str key, const struct 
     struct dedup *d = dedup_get(g, key), *to = dedup_linked(g, d);
 
     /* The alert has been in a later incident than the linked key's newest one on any node. */
-    if (to != NULL && to->last != NULL && to->last->resolved &&
+    if (to != NULL && to->last != NULL && to->last->facts.resolved &&
         to->mirror_generation <= to->generation && report->incident != NULL &&
         report->incident == d->last)
         return d;
-    return to != NULL && (d->last == NULL || d->last->resolved) &&
+    return to != NULL && (d->last == NULL || d->last->facts.resolved) &&
                    generation_continues(g, to, report)
                ? to
                : d;
@@ -164,12 +168,12 @@ struct dedup *generation_key_for(struct global *g, struct str key, const struct 
 
 bool generation_absorb_expired(struct global *g, const struct incident *remote)
 {
-    if (!remote->resolved ||
+    if (!remote->facts.resolved ||
         node_now(g).wall_ms - remote->resolved_wall_ms <= node_config(g)->retention_ms)
         return false;
     /* A forced resolve lasts as long as its firings, and a manual incident has no alerts that would
      * show that an older, open mirror is outdated. */
-    if (remote->forced)
+    if (remote->facts.shared.forced)
         return false;
     dedup_note_deleted(dedup_get(g, str_from(remote->dedup_key)), remote->resolved_wall_ms);
     return true;
@@ -187,7 +191,7 @@ static bool restarts_numbering(const struct global *g, const struct dedup *d,
         return false;
     if (d->last == NULL) /* A higher number that another node uses takes precedence. */
         return d->incidents_n == 0 && !(d->mirror_open && d->mirror_generation > d->generation);
-    return d->incidents_n == 1 && !d->last->resolved && generation_is_unused(g, d->last);
+    return d->incidents_n == 1 && !d->last->facts.resolved && generation_is_unused(g, d->last);
 }
 
 struct incident *generation_follow_numbering(struct global *g, const struct incident *remote,
@@ -197,7 +201,7 @@ struct incident *generation_follow_numbering(struct global *g, const struct inci
     struct incident *unused = d->last;
     struct report *report, *next;
 
-    if (remote->resolved || !restarts_numbering(g, d, remote))
+    if (remote->facts.resolved || !restarts_numbering(g, d, remote))
         return NULL;
     d->last = NULL;
     d->generation = remote->generation - 1;

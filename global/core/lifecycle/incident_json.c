@@ -27,8 +27,8 @@ static const struct json_field forced[] = {
 
 /* Fields that appear only in the row. */
 static const struct json_field row_only_fields[] = {
-    JSON_FIELD_HEX(struct incident, "owners", owner.config_hash),
-    FIELD("linked", owner.linked),
+    JSON_FIELD_HEX(struct incident, "owners", facts.shared.owner.config_hash),
+    FIELD("linked", facts.shared.owner.linked),
     FIELD("past", history_only, .optional = true),
     FIELD("was_source", inhibition.was_source, .optional = true),
     FIELD("flapping", flapping, .optional = true),
@@ -95,17 +95,17 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         brief.forced_comment = NULL;
     JSON_PUT_FIELDS(w, identity_fields, i);
     JSON_PUT(w, KV("opened_at_ms", i->opened_wall_ms), KV("state", incident_state(i)));
-    if (i->resolved)
+    if (i->facts.resolved)
         JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
-    if (i->resolved && (i->ended_site != NULL || (i->recovered && i->ended_wall_ms > 0)))
+    if (i->facts.resolved && (i->ended_site != NULL || (i->recovered && i->ended_wall_ms > 0)))
         JSON_PUT(w, KV("ended_at_ms", i->ended_wall_ms));
     json_put_flag(w, "suppressed_left", incident_holds_bystanders(i) || i->standings.moved > 0);
     put_sites(w, i, brevity < NO_SITES);
     facts_write_mirror(w, &i->facts, brevity);
     /* A node that has only this mirror needs the title for the resolved notification. */
-    if (brevity < NO_PAGED && (i->paged.n > 0 || i->forced_alerts.n > 0))
+    if (brevity < NO_PAGED && (i->facts.paged.n > 0 || i->forced_alerts.n > 0))
         JSON_PUT(w, KV("title", i->title));
-    if (!i->resolved && i->mirrored_ack_timeout_ms > 0)
+    if (!i->facts.resolved && i->mirrored_ack_timeout_ms > 0)
         JSON_PUT(w, KV("ack_timeout_ms", i->mirrored_ack_timeout_ms));
     if (i->hold.overrides)
         JSON_PUT(w, KV("hold_overrides", i->hold.overrides));
@@ -178,8 +178,8 @@ bool incident_read_row(const struct json_view *o, struct incident *i, struct now
     }
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
     /* Rows from older versions have no `sending` field. */
-    VEC_EACH (&i->step_pages, struct step_page, page)
-        page->interrupted |= claimed_here && !i->resolved && i->acks.n == 0;
+    VEC_EACH (&i->facts.step_pages, struct step_page, page)
+        page->interrupted |= claimed_here && !i->facts.resolved && i->facts.shared.acks.n == 0;
     return true;
 }
 
@@ -187,7 +187,7 @@ bool incident_read_row(const struct json_view *o, struct incident *i, struct now
  * site would page for every other site. The resolve therefore waits for the full mirror. */
 static void ignore_partial_resolve(const struct json_view *o, struct incident *remote)
 {
-    if (!remote->forced || json_view_find(o, STR("partial")) == NULL)
+    if (!remote->facts.shared.forced || json_view_find(o, STR("partial")) == NULL)
         return;
     facts_omit_resolve(&remote->facts);
     remote->resolved_wall_ms = remote->ended_wall_ms = 0;

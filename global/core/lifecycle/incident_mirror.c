@@ -71,21 +71,22 @@ static size_t mirror_sites(const struct global *g, const struct incident *i, str
  * because the nodes may reach different sites. */
 static bool only_repeats_claim(const struct incident *i)
 {
-    if (i->claim != CLAIM_OTHER || i->sites.n != 1 || i->system != NULL || i->resolved ||
-        i->acks.n > 0 || i->owner.n > 0 || i->actions.n > 0 || i->known_as.n > 0)
+    if (i->claim != CLAIM_OTHER || i->sites.n != 1 || i->system != NULL || i->facts.resolved ||
+        i->facts.shared.acks.n > 0 || i->facts.shared.owner.n > 0 || i->facts.actions.n > 0 ||
+        i->known_as.n > 0)
         return false;
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         if (page->own || page->done || page->failed)
             return false;
     }
-    return i->step_pages.n > 0;
+    return i->facts.step_pages.n > 0;
 }
 
 /* Returns whether a node that has the resolved incident open can be reached only through edges,
  * which may all be at other sites. */
 static bool resolve_needs_relay(const struct global *g, const struct incident *i)
 {
-    const struct mirror *m = i->resolved ? mirror_other_of(g, incident_id(i)) : NULL;
+    const struct mirror *m = i->facts.resolved ? mirror_other_of(g, incident_id(i)) : NULL;
 
     for (; m != NULL; m = mirror_other_of_next(m)) {
         if (m->ended_wall_ms == 0 && global_cluster_liveness(g, m->origin) == CLUSTER_NODE_DEAD &&
@@ -107,11 +108,12 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->reports) : TAILQ_FIRST(&i->holding);
     bool fits = false;
 
-    i->mirrored_ack_timeout_ms = phase_policy(g, i, i->at.phase)->ack_timeout_ms;
+    i->mirrored_ack_timeout_ms = phase_policy(g, i, i->facts.shared.at.phase)->ack_timeout_ms;
     i->hold = standby_hold_of(g, i);
     /* There is nothing to replicate yet if every node opens the incident independently. If an edge
      * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
-    if (i->at.step < 0 && i->at.run == 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0 &&
+    if (i->facts.shared.at.step < 0 && i->facts.shared.at.run == 0 && i->facts.shared.acks.n == 0 &&
+        !i->facts.shared.forced && i->facts.shared.owner.n == 0 &&
         !system_alert_is_manual(i->system) && i->hold.for_ms == 0 && sent == NULL) {
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
         return true;
@@ -134,7 +136,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         if (i->firing_sites.n > 0 && i->sites.n > 1 && i->claim != CLAIM_OTHER &&
             unrelayed_peer_exists(g) && pager_role(g, i) == PAGER_NONE)
             json_put_bool(&w, "yields", true);
-        if (i->owner.linked && any != NULL)
+        if (i->facts.shared.owner.linked && any != NULL)
             json_put_str(&w, "current_key", incident_key_of(g, any, out_arena(out)));
         if (brevity < NO_KNOWN && system_alert_is_manual(i->system))
             manual_incident_write_mirrored(&w, i);
@@ -157,8 +159,8 @@ static uint64_t missing_acks(const struct incident *i, const struct incident *re
 {
     uint64_t ret = 0;
 
-    for (size_t n = 0; n < remote->acks.n && n < INCIDENT_ACKS_MAX; n++)
-        ret |= (uint64_t)(ack_find(i, str_from(remote->acks.v[n].id)) == NULL) << n;
+    for (size_t n = 0; n < remote->facts.shared.acks.n && n < INCIDENT_ACKS_MAX; n++)
+        ret |= (uint64_t)(ack_find(i, str_from(remote->facts.shared.acks.v[n].id)) == NULL) << n;
     return ret;
 }
 
@@ -166,14 +168,16 @@ static void note_new_acks(struct incident *i, const struct incident *remote, uin
                           struct out *out)
 {
     for (size_t n = 0; missing != 0; n++, missing >>= 1) {
-        const struct ack *a = ack_find(i, str_from(remote->acks.v[n].id));
+        const struct ack *a = ack_find(i, str_from(remote->facts.shared.acks.v[n].id));
 
         if ((missing & 1) == 0 || a == NULL)
             continue;
-        if (!a->lists_episodes && remote->ends.gaps == 0) /* It comes from an older release. */
-            (void)facts_answer_follows(
-                &i->facts, a,
-                i->system != NULL ? i->ends.gaps : older_gaps_before(&i->facts, a->at_wall_ms));
+        if (!a->lists_episodes &&
+            remote->facts.shared.ends.gaps == 0) /* It comes from an older release. */
+            (void)facts_answer_follows(&i->facts, a,
+                                       i->system != NULL
+                                           ? i->facts.shared.ends.gaps
+                                           : older_gaps_before(&i->facts, a->at_wall_ms));
         ack_log(i, a, "mirror", out);
     }
 }
@@ -185,12 +189,12 @@ static void follow_step(struct global *g, struct incident *i)
     const struct dedup *d = dedup_get(g, str_from(i->dedup_key));
 
     incident_adopt_step(g, i);
-    if (i->at.step < 0)
+    if (i->facts.shared.at.step < 0)
         return;
     i->claim = CLAIM_OTHER;
     /* The step may have arrived before the alert. It is at least that old, whatever the clocks say.
      */
-    if (d->mirror_step_mono_ms != 0 && d->mirror_step_wall_ms == i->step_wall_ms)
+    if (d->mirror_step_mono_ms != 0 && d->mirror_step_wall_ms == i->facts.shared.step_wall_ms)
         i->step_mono_ms = min_i64(i->step_mono_ms, d->mirror_step_mono_ms);
 }
 
@@ -221,13 +225,14 @@ static void follow_acks(struct global *g, struct incident *i, bool was_acked, bo
 static unsigned merge_facts(struct global *g, struct incident *i, const struct incident *remote,
                             struct out *out)
 {
-    struct str team =
-        remote->owner.n > 0 ? arena_str(out_arena(out), str_from(i->team_name)) : STR_EMPTY;
+    struct str team = remote->facts.shared.owner.n > 0
+                          ? arena_str(out_arena(out), str_from(i->facts.shared.team_name))
+                          : STR_EMPTY;
     bool was_acked = incident_acked(i), was_untried = run_step_is_untried(&i->facts);
     int order = facts_step_cmp(&remote->facts, &i->facts);
     uint64_t missing = missing_acks(i, remote);
-    int64_t step_wall_ms = i->step_wall_ms;
-    unsigned changes, gaps = i->ends.gaps;
+    int64_t step_wall_ms = i->facts.shared.step_wall_ms;
+    unsigned changes, gaps = i->facts.shared.ends.gaps;
 
     if (order > 0)
         pages_leave_step(g, i, NULL, out);
@@ -242,14 +247,14 @@ static unsigned merge_facts(struct global *g, struct incident *i, const struct i
     if (!was_acked && incident_acked(i) && missing == 0)
         incident_log(i, out, "covered");
     /* M4: the answer also ends a run that its node did not know yet. */
-    if (!was_acked && incident_acked(i) && remote->at.run < i->at.run)
+    if (!was_acked && incident_acked(i) && remote->facts.shared.at.run < i->facts.shared.at.run)
         facts_answers_end_run(&i->facts);
-    if (i->ends.gaps > gaps)
-        i->refired_mono_ms = past_wall_to_mono(g, i->ends.at_wall_ms);
+    if (i->facts.shared.ends.gaps > gaps)
+        i->refired_mono_ms = past_wall_to_mono(g, i->facts.shared.ends.at_wall_ms);
     if (order > 0)
         follow_step(g, i);
-    else if (order == 0 && i->at.step >= 0)
-        share_step(g, i, step_wall_ms - i->step_wall_ms, was_untried);
+    else if (order == 0 && i->facts.shared.at.step >= 0)
+        share_step(g, i, step_wall_ms - i->facts.shared.step_wall_ms, was_untried);
     return changes;
 }
 
@@ -259,7 +264,7 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
                          struct out *out)
 {
     const struct stream_cursors *known =
-        remote->notified_known.n > 0 ? &remote->notified_known : NULL;
+        remote->facts.shared.notified_known.n > 0 ? &remote->facts.shared.notified_known : NULL;
 
     forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
     incident_force_resolve(
@@ -282,7 +287,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
 
     i->timeline.order_ms = max_i64(i->timeline.order_ms, remote->timeline.order_ms);
     changes = merge_facts(g, i, remote, out);
-    if (i->resolved && remote->resolved && (i->ended_site != NULL || i->recovered))
+    if (i->facts.resolved && remote->facts.resolved && (i->ended_site != NULL || i->recovered))
         gaps_note_remote_end(g, i, remote->ended_wall_ms);
     VEC_EACH (&remote->sites, char *, site) {
         /* Pages must list every affected site, even one that this node cannot reach. */
@@ -290,7 +295,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
             incident_affect_site(g, i, str_from(*site), out);
     }
     changed = digest_records_merge(&i->digests, &remote->digests) || changes != 0;
-    if (i->activity.may_lack_beginning && remote->resolved && !remote->forced &&
+    if (i->activity.may_lack_beginning && remote->facts.resolved && !remote->facts.shared.forced &&
         remote->ended_wall_ms > i->ended_wall_ms) {
         i->ended_wall_ms = remote->ended_wall_ms;
         i->activity.mirror_ended_mono_ms = past_wall_to_mono(g, remote->ended_wall_ms);
@@ -298,7 +303,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     }
     if (changes & SHARED_FORCED)
         merge_forced(g, i, remote, out);
-    if (remote->resolved && remote->standings.has_left_out)
+    if (remote->facts.resolved && remote->standings.has_left_out)
         suppressed_follow_resolve(g, i, remote, out);
     /* A larger difference means that a clock was wrong. */
     if (remote->opened_wall_ms < i->opened_wall_ms &&
@@ -307,7 +312,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
         /* Nodes nearly always open an incident at slightly different times. That alone needs no new
          * version of this node's mirror, because the other nodes receive `remote` too. It needs a
          * row only for the summary in the history, because a restart merges `remote` again. */
-        if (!changed && !i->dirty && i->resolved)
+        if (!changed && !i->dirty && i->facts.resolved)
             incident_put_row(i, out);
     }
     if (changed)
@@ -319,7 +324,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
  * purge or a database loss. The old incident's acks must not apply to the new one. */
 static bool is_older_with_same_id(const struct incident *i, const struct incident *remote)
 {
-    return !i->resolved && remote->resolved &&
+    return !i->facts.resolved && remote->facts.resolved &&
            remote->opened_wall_ms + MS_PER_DAY < i->opened_wall_ms;
 }
 
@@ -334,8 +339,9 @@ static bool is_newer_report(const struct global *g, const struct dedup *d,
     if (remote->generation != d->mirror_generation)
         return remote->generation > d->mirror_generation;
     if (str_eq_c(origin, node_name(g)))
-        return d->mirror_own && remote->resolved;
-    return remote->resolved || d->mirror_open || d->mirror_own || global_peer_alive(g, origin);
+        return d->mirror_own && remote->facts.resolved;
+    return remote->facts.resolved || d->mirror_open || d->mirror_own ||
+           global_peer_alive(g, origin);
 }
 
 static struct dedup *record_generation(struct global *g, const struct incident *remote,
@@ -346,14 +352,14 @@ static struct dedup *record_generation(struct global *g, const struct incident *
     if (is_newer_report(g, d, remote, origin)) {
         d->mirror_generation = remote->generation;
         d->mirror_own = str_eq_c(origin, node_name(g));
-        d->mirror_open = !remote->resolved;
-        d->mirror_forced = remote->forced;
+        d->mirror_open = !remote->facts.resolved;
+        d->mirror_forced = remote->facts.shared.forced;
         d->mirror_left_suppressed = remote->standings.has_left_out;
         d->mirror_resolved_wall_ms = remote->resolved_wall_ms;
         d->mirror_ended_wall_ms = remote->ended_wall_ms;
-        if (d->mirror_step_wall_ms != remote->step_wall_ms)
+        if (d->mirror_step_wall_ms != remote->facts.shared.step_wall_ms)
             d->mirror_step_mono_ms = node_now(g).mono_ms;
-        d->mirror_step_wall_ms = remote->step_wall_ms;
+        d->mirror_step_wall_ms = remote->facts.shared.step_wall_ms;
     }
     return d;
 }
@@ -362,9 +368,9 @@ static struct dedup *record_generation(struct global *g, const struct incident *
  * node's clock. */
 static int64_t last_activity_wall_ms(const struct incident *remote)
 {
-    int64_t last = max_i64(remote->opened_wall_ms, remote->step_wall_ms);
+    int64_t last = max_i64(remote->opened_wall_ms, remote->facts.shared.step_wall_ms);
 
-    VEC_EACH (&remote->acks, const struct ack, a)
+    VEC_EACH (&remote->facts.shared.acks, const struct ack, a)
         last = max_i64(last, a->at_wall_ms);
     return last;
 }
@@ -387,7 +393,7 @@ static bool fires_since(const struct incident *i, int64_t wall_ms)
 static bool is_abandoned(const struct global *g, const struct incident *i,
                          const struct incident *remote, struct str origin)
 {
-    return !remote->resolved && !global_peer_alive(g, origin) &&
+    return !remote->facts.resolved && !global_peer_alive(g, origin) &&
            node_now(g).wall_ms - last_activity_wall_ms(remote) > node_config(g)->retention_ms &&
            (i == NULL || !fires_since(i, last_activity_wall_ms(remote)));
 }
@@ -465,24 +471,26 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
         struct str current_key = STR_EMPTY;
 
         note_report(u, o);
-        mirror_note_end(u, remote->resolved ? remote->resolved_wall_ms : 0);
+        mirror_note_end(u, remote->facts.resolved ? remote->resolved_wall_ms : 0);
         if (i == NULL) {
             manual_incident_read_mirrored(o, a, remote);
             i = create_missing(g, u, d, remote, out);
         }
-        if (i == NULL && remote->resolved)
+        if (i == NULL && remote->facts.resolved)
             recovery_schedule_history(g, remote);
         if (i == NULL)
             recovery_schedule_missed(g, d);
         if (i != NULL && !is_older_with_same_id(i, remote)) {
             merge(g, i, remote, out);
             unrelayed_apply_cleared(g, i, o, out);
-            if (remote->resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
+            if (remote->facts.resolved && i->firing_sites.n == 1 &&
+                i->firing_sites.v[0].site->silent)
                 reports_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
                                     out);
-            if (i->forced && last != NULL && last != i && last->generation <= i->generation + 1) {
+            if (i->facts.shared.forced && last != NULL && last != i &&
+                last->generation <= i->generation + 1) {
                 /* M1: the other node has seen a forced firing outlast a gap. */
-                if (!last->resolved && generation_is_untouched(g, last))
+                if (!last->facts.resolved && generation_is_untouched(g, last))
                     forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
                 incident_adopt_forced_alerts(g, i, last, out);
             }

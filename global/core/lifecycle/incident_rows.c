@@ -68,7 +68,7 @@ static bool restore_incident(struct global *g, const struct row_op *row, struct 
         if (ok) {
             i->row_hash = row_hash(row->value);
             lifecycle_bind(g, i);
-            node_modules(g)->lifecycle->open_n += !i->resolved;
+            node_modules(g)->lifecycle->open_n += !i->facts.resolved;
         } else { /* Firing alerts will open a new incident. The generation number stays used. */
             incident_unlink(g, i);
             incident_free(i);

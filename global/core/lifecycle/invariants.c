@@ -28,14 +28,14 @@ static const char *invariant_violated_by(const struct incident *i)
     REQUIRE(TAILQ_EMPTY(&i->holding) == (i->firing_sites.n == 0));
     REQUIRE(i->firing_sites.n <= i->reports_n);
     REQUIRE(IMPLIES(i->system != NULL, i->reports_n == 0));
-    REQUIRE(IMPLIES(i->forced, i->resolved));
+    REQUIRE(IMPLIES(i->facts.shared.forced, i->facts.resolved));
 
-    REQUIRE(i->acks.n <= INCIDENT_ACKS_MAX);
-    REQUIRE(i->new_alerts.n <= i->reports_n);
+    REQUIRE(i->facts.shared.acks.n <= INCIDENT_ACKS_MAX);
+    REQUIRE(i->facts.shared.new_alerts.n <= i->reports_n);
 
-    REQUIRE(i->at.step >= -1);
-    REQUIRE(i->step_pages.n <= INCIDENT_STEP_PAGES_MAX);
-    REQUIRE(IMPLIES(i->resolved, heap_has(&i->due) == incident_holds_bystanders(i)));
+    REQUIRE(i->facts.shared.at.step >= -1);
+    REQUIRE(i->facts.step_pages.n <= INCIDENT_STEP_PAGES_MAX);
+    REQUIRE(IMPLIES(i->facts.resolved, heap_has(&i->due) == incident_holds_bystanders(i)));
     REQUIRE(IMPLIES(incident_holds_bystanders(i), i->standings.firing[STANDING_UNSUPPRESSED] == 0));
     return NULL;
 }

@@ -60,7 +60,7 @@ void lifecycle_open(struct global *g, struct incident *i, const struct subject *
     facts_set_owner(&i->facts, (struct owner_change){subject->team->name, STR_EMPTY, STR_EMPTY});
     i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
     i->title = xstrndup(subject->title.p, subject->title.n);
-    i->owner.config_hash = node_config(g)->ownership_hash;
+    i->facts.shared.owner.config_hash = node_config(g)->ownership_hash;
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     lifecycle_bind(g, i);
     node_modules(g)->lifecycle->open_n++;
@@ -101,7 +101,7 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
 {
     struct incident *i = d->last;
 
-    if (i == NULL || !i->resolved || !generation_is_unused(g, i))
+    if (i == NULL || !i->facts.resolved || !generation_is_unused(g, i))
         return open_incident(g, d, subject, out);
     generation_reuse(g, i);
     /* This is not added to the timeline, because the earlier incident is not part of the new one's
@@ -117,7 +117,7 @@ static void fire_again(struct global *g, struct incident *i, const struct report
                        struct out *out)
 {
     int64_t gap_ms = generation_gap_ms(g, i, report);
-    bool notified = sent_pages_show_resolved(&i->paged) &&
+    bool notified = sent_pages_show_resolved(&i->facts.paged) &&
                     (report == NULL || !incident_has_paged_or_acked(i, report));
     /* Only this node's part of the incident was resolved. */
     bool continues = unrelayed_firing_peer(g, i).n > 0 && !notified;
@@ -161,11 +161,11 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
 {
     struct incident *i = d->last;
 
-    if (i != NULL && !i->resolved)
+    if (i != NULL && !i->facts.resolved)
         return i;
     /* Do not reopen if another node has a later generation open, because all nodes must use the
      * same incident. */
-    if (i != NULL && !i->forced &&
+    if (i != NULL && !i->facts.shared.forced &&
         generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
         if (i->rule_name[0] == '\0') { /* The incident was recovered, and mirrors name no rule. */
@@ -227,7 +227,7 @@ static void review_coverage(struct global *g, struct report *report, struct out 
     bool was_acked = incident_acked(i);
 
     ack_coverage_update_report(g, i, report);
-    if (was_acked != incident_acked(i) && !i->resolved) {
+    if (was_acked != incident_acked(i) && !i->facts.resolved) {
         incident_log(i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);
     }
@@ -257,9 +257,9 @@ static void add_report(struct global *g, struct incident *i, struct report *repo
     }
     report->joined.epoch = report->s.epoch;
     report->joined.episode = report->s.episode;
-    report->gaps = i->ends.gaps;
+    report->gaps = i->facts.shared.ends.gaps;
     /* The previous episode belongs to an earlier incident, unless this one was already paging. */
-    if (i->at.step < 0 ||
+    if (i->facts.shared.at.step < 0 ||
         report->firing.episode.from_mono_ms - report->firing.previous.to_mono_ms >=
             node_config(g)->reopen_window_ms)
         report->firing.previous.from_mono_ms = report->firing.previous.to_mono_ms = LONG_AGO_MS;
@@ -340,7 +340,7 @@ static void replace_with_next_generation(struct global *g, struct incident *old,
 static bool may_record_gap(const struct global *g, const struct incident *i,
                            const struct report *report)
 {
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if ((*p)->last_sent == NOTICE_RESOLVED && (*p)->reopened_n < (*p)->page_count)
             return true;
     }
@@ -379,7 +379,7 @@ void incident_review_gaps(struct global *g, struct incident *i, struct out *out)
     struct incident_gap gap = {.ended_by = NULL};
 
     gaps_note_standings(g, i);
-    if (!i->resolved) {
+    if (!i->facts.resolved) {
         ends_find_earlier(i);
         gap = gaps_find(g, i);
     }
@@ -396,8 +396,9 @@ static bool was_forced(const struct global *g, const struct report *report)
 {
     const struct incident *i = report->incident;
 
-    return i != NULL && i->forced && report->gaps >= i->ends.notified &&
-           report_is_in_set(g, report, &(struct firing_set){.rows = i->notified_known});
+    return i != NULL && i->facts.shared.forced && report->gaps >= i->facts.shared.ends.notified &&
+           report_is_in_set(g, report,
+                            &(struct firing_set){.rows = i->facts.shared.notified_known});
 }
 
 /* M1: a forced resolve lasts as long as the firing, except for a sender that posts once. */
@@ -466,7 +467,7 @@ static struct incident *forced_original(const struct global *g, const struct ded
         if (same != report && is_first_report &&
             (report->s.is_copy || stream_connected(same->stream) ||
              stream_same_edge(same->stream, report->stream)) &&
-            same->holds_open && same->incident != NULL && same->incident->forced &&
+            same->holds_open && same->incident != NULL && same->incident->facts.shared.forced &&
             is_same_firing(same->s.starts_wall_ms, report->s.starts_wall_ms)) {
             /* M7: a peer may have received this report first, and opened an incident for it. */
             forced_alerts_add(same->incident, report);
@@ -482,13 +483,13 @@ void lifecycle_join(struct global *g, struct report *report, struct out *out)
     struct dedup *d = generation_key_for(g, subject.key, report);
     struct incident *forced = forced_original(g, d, report),
                     *last = forced != NULL ? forced : d->last, *old, *i;
-    bool over = last != NULL && last->resolved;
+    bool over = last != NULL && last->facts.resolved;
     bool stays_resolved = forced != NULL || (over && d->mirror_generation <= last->generation &&
                                              forced_alerts_contain(last, report));
 
     i = stays_resolved ? last : incident_for(g, d, &subject, report, out);
     ANALYZER_ASSUME(i != NULL);
-    i->owner.linked |= !str_eq_c(subject.key, i->dedup_key);
+    i->facts.shared.owner.linked |= !str_eq_c(subject.key, i->dedup_key);
     /* Remove and re-add the report if it stays resolved by force, or if the incident has restarted
      * since the report joined, either under a reused generation number or without this alert. */
     if (report->incident == i &&
@@ -496,7 +497,7 @@ void lifecycle_join(struct global *g, struct report *report, struct out *out)
         incident_remove_report(report);
     old = report->incident;
     /* M1: a firing does not outlast its incident. */
-    if (old != NULL && old != i && old->resolved && !stays_resolved)
+    if (old != NULL && old != i && old->facts.resolved && !stays_resolved)
         episodes_begin_firing(report);
     if (old != i) {
         if (old != NULL) {
@@ -506,7 +507,7 @@ void lifecycle_join(struct global *g, struct report *report, struct out *out)
         }
         add_report(g, i, report, out);
     }
-    episodes_follow_end(g, report, i->ends.notified);
+    episodes_follow_end(g, report, i->facts.shared.ends.notified);
     if (over && i == last)
         suppressed_note_return(g, report);
     if (!incident_has_ack(i))
@@ -521,8 +522,9 @@ struct incident *incident_for_resolved_report(struct global *g, struct report *r
     struct dedup *d = generation_key_for(g, subject.key, report);
     struct incident *i = d->last;
 
-    if (i == NULL || (i->resolved && report->s.first_seen_wall_ms >
-                                         i->resolved_wall_ms + node_config(g)->reopen_window_ms)) {
+    if (i == NULL ||
+        (i->facts.resolved &&
+         report->s.first_seen_wall_ms > i->resolved_wall_ms + node_config(g)->reopen_window_ms)) {
         i = next_incident(g, d, &subject, out);
         i->opened_wall_ms = clamp_i64(report->s.first_seen_wall_ms, 0, node_now(g).wall_ms);
     }
@@ -536,8 +538,8 @@ static bool may_end_doubt(const struct report *report)
 {
     if (report->s.firing || report_is_bystander(report))
         return false;
-    return report->incident->activity.has_doubts && report->incident->resolved &&
-           !report->incident->forced;
+    return report->incident->activity.has_doubts && report->incident->facts.resolved &&
+           !report->incident->facts.shared.forced;
 }
 
 /* Checks, after a report has changed, whether the incident is now resolved. */
@@ -546,7 +548,7 @@ static void review_end(struct global *g, struct report *report, enum report_chan
 {
     gaps_note_report(g, report->incident, report);
     if (!report->holds_open)
-        report->gaps = report->incident->ends.gaps;
+        report->gaps = report->incident->facts.shared.ends.gaps;
     /* The last replica has resolved the alert, so the resolve counts from now. */
     if (change == REPORT_REFRESHED && may_end_doubt(report))
         report->incident->resolved_mono_ms =
@@ -571,7 +573,7 @@ static void note_missed_firing(struct global *g, struct report *report, struct o
 
     d->missed_fp = report->fp;
     recovery_schedule_missed(g, d);
-    if (i == NULL || !i->resolved || i->forced || i->ended_site == NULL ||
+    if (i == NULL || !i->facts.resolved || i->facts.shared.forced || i->ended_site == NULL ||
         d->mirror_generation > i->generation || !str_eq_c(report->s.reason, "explicit") ||
         report->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
         return;
@@ -596,7 +598,8 @@ void incident_on_past_episode(struct global *g, struct report *report,
 {
     struct time_span episode = episode_of_row(g, report, row);
 
-    if (report->incident == NULL || report->incident->resolved || !report->firing.overtook_resolve)
+    if (report->incident == NULL || report->incident->facts.resolved ||
+        !report->firing.overtook_resolve)
         return;
     if (report_is_bystander(report))
         return;
@@ -612,7 +615,7 @@ static void note_stop(const struct global *g, struct report *report)
 {
     int64_t now_ms = node_now(g).mono_ms;
 
-    if (report->incident != NULL && report->incident->forced && report->was_audible)
+    if (report->incident != NULL && report->incident->facts.shared.forced && report->was_audible)
         report->stopped_mono_ms = report->incident->resolved_mono_ms;
     else if (report->holds_open ? !report_suppressed(report)
                                 : report->was_audible || report->stopped_mono_ms > now_ms)
@@ -652,7 +655,8 @@ void incident_on_report(struct global *g, struct report *report, enum report_cha
         lifecycle_join(g, report, out);
         break;
     case REPORT_HELD:
-        if (report->incident == NULL || (report->incident->resolved && !report->incident->forced))
+        if (report->incident == NULL ||
+            (report->incident->facts.resolved && !report->incident->facts.shared.forced))
             lifecycle_join(g, report, out);
         break;
     case REPORT_UNSUPPRESSED:
@@ -664,7 +668,8 @@ void incident_on_report(struct global *g, struct report *report, enum report_cha
     case REPORT_RESOLVED:
         if (has_stopped && report_is_bystander(report))
             break;
-        if (report->incident == NULL || (report->incident->resolved && !was_forced(g, report)))
+        if (report->incident == NULL ||
+            (report->incident->facts.resolved && !was_forced(g, report)))
             note_missed_firing(g, report, out);
         break;
     case REPORT_RELEASED:
@@ -696,7 +701,7 @@ void incident_on_report(struct global *g, struct report *report, enum report_cha
 void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
                               struct out *out)
 {
-    if (i->resolved || (i->system != NULL && !i->system->resolved))
+    if (i->facts.resolved || (i->system != NULL && !i->system->resolved))
         return;
     /* This is always true for a system incident, which has no reports. */
     if (TAILQ_EMPTY(&i->holding))
@@ -708,7 +713,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     struct incident *old = d->last, *i;
     struct subject subject;
 
-    if (!node_context(g)->started || old == NULL || old->resolved || !d->mirror_open ||
+    if (!node_context(g)->started || old == NULL || old->facts.resolved || !d->mirror_open ||
         d->mirror_generation <= old->generation)
         return;
     node_modules(g)->lifecycle->counts.superseded++;
@@ -735,7 +740,7 @@ void incident_follow_key(struct global *g, struct dedup *d, struct str current_k
     struct report *report, *next;
 
     if (!dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}) ||
-        !node_context(g)->started || own == NULL || own->resolved ||
+        !node_context(g)->started || own == NULL || own->facts.resolved ||
         !generation_is_untouched(g, own) || TAILQ_EMPTY(&own->holding) ||
         !generation_continues(g, d, TAILQ_FIRST(&own->holding)))
         return;
@@ -791,7 +796,7 @@ void incident_set_system_summary(struct global *g, struct incident *i, struct st
 {
     struct system_alert *updated;
 
-    if (i->resolved || str_eq(i->system->summary, summary))
+    if (i->facts.resolved || str_eq(i->system->summary, summary))
         return;
     updated = system_alert_new(i->system->labels, summary);
     system_alert_free(i->system);

@@ -54,14 +54,15 @@ static void restore_activity(const struct global *g, struct incident *i)
             gaps_note_report(g, i, report);
         if (!report_is_bystander(report) && !report->suppression.spans_gap)
             began_ms = max_i64(began_ms, report->firing.episode.from_mono_ms);
-        report->gaps = (unsigned)min_i64(report->gaps, i->ends.gaps);
+        report->gaps = (unsigned)min_i64(report->gaps, i->facts.shared.ends.gaps);
     }
     gaps_close(i, began_ms);
-    if (i->resolved && !i->forced && incident_idle_since_mono(i) < i->resolved_mono_ms &&
-        i->ended_site == NULL)
+    if (i->facts.resolved && !i->facts.shared.forced &&
+        incident_idle_since_mono(i) < i->resolved_mono_ms && i->ended_site == NULL)
         gaps_close(i, i->resolved_mono_ms);
-    i->refired_mono_ms =
-        i->ends.at_wall_ms > 0 ? past_wall_to_mono(g, i->ends.at_wall_ms) : node_now(g).mono_ms;
+    i->refired_mono_ms = i->facts.shared.ends.at_wall_ms > 0
+                             ? past_wall_to_mono(g, i->facts.shared.ends.at_wall_ms)
+                             : node_now(g).mono_ms;
 }
 
 /* M2: an answer begins the wait of the firings that it leaves out, without a write of their rows.
@@ -71,7 +72,7 @@ static void restore_uncovered_waits(const struct global *g, struct incident *i)
     int64_t answered_ms = TIME_NEVER;
     struct report *report;
 
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked)
             answered_ms = min_i64(answered_ms, a->at_mono_ms);
     }
@@ -92,7 +93,7 @@ static void restore_unnamed_wait(const struct global *g, struct incident *i)
 {
     const struct report *report;
 
-    if (i->system != NULL || i->resolved)
+    if (i->system != NULL || i->facts.resolved)
         return;
     i->unnamed_since_mono_ms = node_now(g).mono_ms;
     TAILQ_FOREACH (report, &i->holding, holding_link) {
@@ -119,7 +120,7 @@ void incident_start(struct global *g, struct out *out)
     incidents_sort(g);
     link_reports(g);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->owner.run > 0)
+        if (i->facts.shared.owner.run > 0)
             owner_apply_silences(g, i);
         restore_standings(g, i, out);
         restore_uncovered_waits(g, i);
@@ -134,9 +135,10 @@ void incident_start(struct global *g, struct out *out)
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->owner.linked || i->owner.config_hash != node_config(g)->ownership_hash)
+        if (i->facts.shared.owner.linked ||
+            i->facts.shared.owner.config_hash != node_config(g)->ownership_hash)
             owner_link_keys(g, i, out);
-        if (i->resolved) {
+        if (i->facts.resolved) {
             pages_record_interrupted(g, i, out);
             followups_review(g, i, out);
             inhibition_restore(g, i);

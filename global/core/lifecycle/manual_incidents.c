@@ -45,14 +45,14 @@ static void assign(struct global *g, struct incident *i, struct manual_recipient
     d.received_mono_ms = i->step_mono_ms;
     (void)facts_add_action(&i->facts, &d);
     if (strcmp(to.kind, "user") == 0)
-        facts_set_owner(&i->facts,
-                        (struct owner_change){str_from(i->team_name), to.name, STR_EMPTY});
+        facts_set_owner(&i->facts, (struct owner_change){str_from(i->facts.shared.team_name),
+                                                         to.name, STR_EMPTY});
 }
 
 /* Claims the position of the assignment if this node is the one that pages the recipient. */
 static void claim_assignment(const struct global *g, struct incident *i)
 {
-    if (i->at.step < 0 || pager_role(g, i) != PAGER_SELF)
+    if (i->facts.shared.at.step < 0 || pager_role(g, i) != PAGER_SELF)
         return;
     i->claim = CLAIM_HERE;
 }
@@ -130,7 +130,7 @@ struct incident *manual_incident_adopt(struct global *g, struct dedup *d,
     int64_t uptime_ms = node_now(g).mono_ms - node_context(g)->started_mono_ms;
     struct incident *i;
 
-    if (!system_alert_is_manual(remote->system) || remote->resolved ||
+    if (!system_alert_is_manual(remote->system) || remote->facts.resolved ||
         d->generation >= remote->generation)
         return NULL;
     i = incident_new(g, d, remote->generation);
@@ -138,7 +138,7 @@ struct incident *manual_incident_adopt(struct global *g, struct dedup *d,
     if (i->opened_wall_ms > node_now(g).wall_ms - uptime_ms)
         i->begun_mono_ms = node_now(g).mono_ms;
     open_incident(g, i, str_from(remote->title), remote->system, out);
-    if (remote->step_pages.n == 0)
+    if (remote->facts.step_pages.n == 0)
         claim_assignment(g, i);
     return i;
 }
@@ -150,7 +150,7 @@ size_t manual_incidents_open_count(const struct global *g)
     size_t n = 0;
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i))
-        n += !i->resolved && system_alert_is_manual(i->system);
+        n += !i->facts.resolved && system_alert_is_manual(i->system);
     return n;
 }
 

@@ -39,7 +39,7 @@ struct owners *owners_new(void)
 
 static bool may_reopen(const struct global *g, const struct incident *i)
 {
-    return !i->forced &&
+    return !i->facts.shared.forced &&
            node_now(g).mono_ms - i->resolved_mono_ms < node_config(g)->reopen_window_ms;
 }
 
@@ -48,13 +48,13 @@ void owner_link_keys(struct global *g, struct incident *i, struct out *out)
     const struct team *owner;
     struct report *report;
 
-    if (i->system != NULL || (i->resolved && !may_reopen(g, i)))
+    if (i->system != NULL || (i->facts.resolved && !may_reopen(g, i)))
         return;
     owner = incident_expected_owner(g, i);
-    i->owner.linked = false;
+    i->facts.shared.owner.linked = false;
     TAILQ_FOREACH (report, &i->reports, incident_link) {
-        if (i->resolved || team_owner(node_config(g), report->s.labels) == owner)
-            i->owner.linked |=
+        if (i->facts.resolved || team_owner(node_config(g), report->s.labels) == owner)
+            i->facts.shared.owner.linked |=
                 dedup_link(g, incident_key_of(g, report, out_arena(out)), str_from(i->dedup_key));
     }
 }
@@ -74,15 +74,15 @@ void owner_apply_silences(const struct global *g, struct incident *i)
 
 void owner_changed(struct global *g, struct incident *i, struct str previous_team, struct out *out)
 {
-    if (!str_eq_c(previous_team, i->team_name))
-        incident_add_entry_once(g, i, out, "owner", str_from(i->team_name),
-                                arena_fmt(out_arena(out),
-                                          "previously owned by " STR_FMT ", %s node %s",
-                                          STR_ARG(previous_team),
-                                          i->owner.run > 0 ? "reassigned manually on"
-                                                           : "moved by a configuration change on",
-                                          facts_owner_node(&i->facts)),
-                                arena_fmt(out_arena(out), "%lu/%s", i->owner.n, i->owner.by));
+    if (!str_eq_c(previous_team, i->facts.shared.team_name))
+        incident_add_entry_once(
+            g, i, out, "owner", str_from(i->facts.shared.team_name),
+            arena_fmt(out_arena(out), "previously owned by " STR_FMT ", %s node %s",
+                      STR_ARG(previous_team),
+                      i->facts.shared.owner.run > 0 ? "reassigned manually on"
+                                                    : "moved by a configuration change on",
+                      facts_owner_node(&i->facts)),
+            arena_fmt(out_arena(out), "%lu/%s", i->facts.shared.owner.n, i->facts.shared.owner.by));
     owner_apply_silences(g, i);
     lifecycle_bind(g, i);
     incident_log(i, out, "owner");
@@ -92,7 +92,7 @@ void owner_changed(struct global *g, struct incident *i, struct str previous_tea
 static void set_owner(struct global *g, struct incident *i, struct str team, struct str user,
                       unsigned run, struct out *out)
 {
-    struct str previous = arena_str(out_arena(out), str_from(i->team_name));
+    struct str previous = arena_str(out_arena(out), str_from(i->facts.shared.team_name));
 
     facts_set_owner(&i->facts, (struct owner_change){team, user, str_from(node_name(g)), run});
     owner_changed(g, i, previous, out);
@@ -101,32 +101,32 @@ static void set_owner(struct global *g, struct incident *i, struct str team, str
 void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out)
 {
     incident_reset_position(g, i, true, out);
-    set_owner(g, i, team, STR_EMPTY, i->at.run, out);
+    set_owner(g, i, team, STR_EMPTY, i->facts.shared.at.run, out);
 }
 
 void owner_reassign_to_user(struct global *g, struct incident *i, struct str user, struct out *out)
 {
-    set_owner(g, i, str_from(i->team_name), user, i->owner.run, out);
+    set_owner(g, i, str_from(i->facts.shared.team_name), user, i->facts.shared.owner.run, out);
 }
 
 void owner_review(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
 
-    if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
+    if (i->facts.resolved || i->facts.shared.owner.config_hash == node_config(g)->ownership_hash ||
         node_modules(g)->owners->agreed != node_config(g)->ownership_hash ||
         pager_role(g, i) != PAGER_SELF)
         return;
     owner = incident_expected_owner(g, i);
     if (!file_hashes_agree_for(g, i->team) || !file_hashes_agree_for(g, owner))
         return;
-    i->owner.config_hash = node_config(g)->ownership_hash;
-    if (owner == NULL || str_eq_c(owner->name, i->team_name) ||
+    i->facts.shared.owner.config_hash = node_config(g)->ownership_hash;
+    if (owner == NULL || str_eq_c(owner->name, i->facts.shared.team_name) ||
         incident_assigned_team(g, i) != NULL)
         return;
     node_modules(g)->lifecycle->counts.owners_changed++;
     /* The assignee stays if only the configuration has moved the incident. */
-    set_owner(g, i, owner->name, str_from(i->owner.user), 0, out);
+    set_owner(g, i, owner->name, str_from(i->facts.shared.owner.user), 0, out);
     if (decide_new_team_restarts(DECISION_INPUT(g, i, INPUT_POLICY)))
         incident_reset_position(g, i, false, out);
 }
@@ -148,14 +148,14 @@ static int64_t review_slice(struct global *g, struct out *out)
     size_t reviewed = 0;
 
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        uint64_t before = i->owner.config_hash;
+        uint64_t before = i->facts.shared.owner.config_hash;
 
         if (before == node_config(g)->ownership_hash)
             continue;
         if (reviewed == REVIEWS_PER_STEP)
             return node_now(g).mono_ms;
         owner_review(g, i, out);
-        reviewed += i->owner.config_hash != before;
+        reviewed += i->facts.shared.owner.config_hash != before;
     }
     node_modules(g)->owners->is_reviewing = false;
     return TIME_NEVER;
@@ -182,8 +182,9 @@ int64_t owner_decided_mono(const struct global *g, const struct incident *i)
         max_i64(node_context(g)->configured_mono_ms, node_context(g)->started_mono_ms) +
         TAKEOVER_MS;
 
-    if (node_now(g).mono_ms >= limit_ms || i->owner.config_hash == node_config(g)->ownership_hash ||
-        i->at.step < 0 || incident_assigned_team(g, i) != NULL)
+    if (node_now(g).mono_ms >= limit_ms ||
+        i->facts.shared.owner.config_hash == node_config(g)->ownership_hash ||
+        i->facts.shared.at.step < 0 || incident_assigned_team(g, i) != NULL)
         return 0;
     return incident_expected_owner(g, i) != i->team ? limit_ms : 0;
 }
@@ -192,7 +193,8 @@ int64_t owner_decided_mono(const struct global *g, const struct incident *i)
 
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a)
 {
-    const struct team *current = global_config_find_team(node_config(g), str_from(i->team_name));
+    const struct team *current =
+        global_config_find_team(node_config(g), str_from(i->facts.shared.team_name));
     const struct team *owner = incident_expected_owner(g, i);
     struct buf b = BUF_EMPTY;
 

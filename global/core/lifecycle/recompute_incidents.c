@@ -83,7 +83,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
         TAILQ_FOREACH (report, &s->reports, stream_link) {
             struct incident *i = report->incident;
 
-            if (i == NULL || i->resolved || i->reviewed == walk)
+            if (i == NULL || i->facts.resolved || i->reviewed == walk)
                 continue;
             i->reviewed = walk;
             if (throttle_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
@@ -116,13 +116,14 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         lifecycle_bind(g, i);
         if (owners_changed && is_in_scope(&scope, i))
             owner_link_keys(g, i, out);
-        if (node_context(g)->started && !i->resolved) {
+        if (node_context(g)->started && !i->facts.resolved) {
             reconcile_facts(g, i, RULES_AFTER_CHANGE, out);
 
             /* The new policy ends at this step although the old one continued, or the reverse. */
             if (decision_successor(g, i).exists == (i->terminal != NULL))
                 incident_changed(g, i);
-            if (phase_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms ||
+            if (phase_policy(g, i, i->facts.shared.at.phase)->ack_timeout_ms !=
+                    i->mirrored_ack_timeout_ms ||
                 standby_hold_has_changed(g, i))
                 incident_changed(g, i);
             reconcile_schedule(g, i);
@@ -138,7 +139,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
 void incident_on_node_gone(struct global *g)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (!i->resolved)
+        if (!i->facts.resolved)
             reconcile_schedule(g, i);
     }
 }
@@ -146,7 +147,7 @@ void incident_on_node_gone(struct global *g)
 void incident_on_silences_changed(struct global *g)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if ((i->system != NULL || i->owner.run > 0) && !i->resolved)
+        if ((i->system != NULL || i->facts.shared.owner.run > 0) && !i->facts.resolved)
             incident_changed(g, i);
     }
 }

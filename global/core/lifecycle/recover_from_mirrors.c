@@ -70,18 +70,18 @@ struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
 {
     int64_t age_ms = node_now(g).wall_ms - remote->resolved_wall_ms;
     bool is_recent = age_ms <= node_config(g)->reopen_window_ms + NOTIFY_WITHIN_MS;
-    bool may_still_fire = remote->forced && remote->forced_alerts.n > 0;
+    bool may_still_fire = remote->facts.shared.forced && remote->forced_alerts.n > 0;
     /* An outdated mirror or a repeated request would otherwise open a manual incident again. */
     bool is_manual =
         system_alert_is_manual(remote->system) && age_ms <= node_config(g)->retention_ms;
     /* The next generation has arrived first, and must not take over the resolved alerts. */
     bool was_skipped = may_still_fire && d->generation == remote->generation + 1 &&
-                       d->last != NULL && !d->last->resolved;
+                       d->last != NULL && !d->last->facts.resolved;
     struct incident *i;
 
-    if (!remote->resolved || (d->generation >= remote->generation && !was_skipped) ||
+    if (!remote->facts.resolved || (d->generation >= remote->generation && !was_skipped) ||
         !(may_still_fire || is_manual ||
-          (is_recent && sent_pages_await_resolved(g, &remote->paged))))
+          (is_recent && sent_pages_await_resolved(g, &remote->facts.paged))))
         return NULL;
     i = recover(g, d, remote, remote->resolved_wall_ms, out);
     i->history_only = is_manual && !is_recent;
@@ -150,7 +150,7 @@ static void recover_missed(struct global *g, struct dedup *d, const struct incid
 
             if (report == NULL || report->s.firing ||
                 report->s.ends_wall_ms < remote->opened_wall_ms ||
-                stream_cursors_has(&remote->notified_known, s->uuid, report->s.epoch,
+                stream_cursors_has(&remote->facts.shared.notified_known, s->uuid, report->s.epoch,
                                    report->s.seq))
                 continue;
             if (i == NULL)
@@ -174,7 +174,7 @@ int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out 
         struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
 
         if (d->generation < remote->generation) {
-            if (remote->resolved)
+            if (remote->facts.resolved)
                 recover(g, d, remote, remote->resolved_wall_ms, out)->history_only = true;
             else if (sites_are_caught_up(g, remote))
                 recover_missed(g, d, remote, out);
@@ -219,12 +219,12 @@ void recovery_track_lost(struct global *g, struct str incident, const struct inc
 {
     struct lifecycle *t = node_modules(g)->lifecycle;
 
-    if (remote->resolved ||
+    if (remote->facts.resolved ||
         node_now(g).wall_ms - remote->opened_wall_ms > node_config(g)->retention_ms ||
-        !sent_pages_await_resolved(g, &remote->paged) || t->lost_n >= LOST_MAX)
+        !sent_pages_await_resolved(g, &remote->facts.paged) || t->lost_n >= LOST_MAX)
         return;
     recovery_buffer_add(g, arena_fmt(out_arena(out), LOST_PREFIX STR_FMT, STR_ARG(incident)), body,
-                        (int64_t)remote->paged.n);
+                        (int64_t)remote->facts.paged.n);
     t->lost_n++;
     t->lost_check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
 }

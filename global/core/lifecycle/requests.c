@@ -36,8 +36,9 @@ static struct planned_pages policy_pages(const struct global *g, const struct in
  * or the run ended with its firings and a suppression has held back the next one (M4). */
 static bool escalation_restarts(const struct global *g, const struct incident *i)
 {
-    return incident_has_ack(i) ? !decision_successor(g, i).exists
-                               : i->at.step >= 0 && run_has_lost_firings(&i->shared);
+    return incident_has_ack(i)
+               ? !decision_successor(g, i).exists
+               : i->facts.shared.at.step >= 0 && run_has_lost_firings(&i->facts.shared);
 }
 
 static struct planned_pages first_pages(const struct global *g, const struct incident *i,
@@ -48,7 +49,7 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
     struct next_step next = decide_successor(in);
 
     if (action_is(d, ACTION_ESCALATED)) {
-        if (d->urgent && i->low_urgency_step)
+        if (d->urgent && i->facts.shared.low_urgency_step)
             return policy_pages(g, i, decide_restart(in, d->by), a);
         if (escalation_restarts(g, i))
             next.at = decide_restart(in, d->by);
@@ -59,7 +60,7 @@ static struct planned_pages first_pages(const struct global *g, const struct inc
     if (action_is(d, ACTION_RESPONDER) || action_target(d) != NAMES_TEAM)
         return targets_plan(decide_request_recipients(in, d), a);
     copy.team = global_config_find_team(node_config(g), str_from(d->name));
-    return policy_pages(g, &copy, (struct position){.run = i->at.run + 1}, a);
+    return policy_pages(g, &copy, (struct position){.run = i->facts.shared.at.run + 1}, a);
 }
 
 static void set_recipients(struct incident_action *d, struct planned_pages pages)
@@ -98,7 +99,7 @@ int request_check(const struct global *g, const struct incident *i, struct incid
     bool has_ended =
         action_is(d, ACTION_ESCALATED) && !decision_successor(g, i).exists && !incident_has_ack(i);
 
-    if (i->resolved)
+    if (i->facts.resolved)
         return err_set(err, -EINVAL, "the incident is already resolved");
     if (old_node.n > 0 && (d->urgent || has_ended || incident_suppressed(g, i) ||
                            (incident_is_deferred(g, i) && d->name[0] == '\0')))
@@ -133,7 +134,7 @@ int request_check_creation(const struct global *g, const struct system_alert *al
     const struct incident planned = {.team = node_config(g)->root,
                                      .system = unconst(alert),
                                      .rule_name = no_rule,
-                                     .at.step = -1};
+                                     .facts.shared.at.step = -1};
 
     *ret = (struct incident_action){.n = 0};
     (void)snprintf(ret->what, sizeof(ret->what), "%s", action_kind_name(ACTION_REASSIGNED));
@@ -160,14 +161,14 @@ static void prepare_request(const struct global *g, const struct incident *i,
 {
     size_t at = 0;
 
-    VEC_EACH (&i->actions, const struct incident_action, other) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, other) {
         if (other->n > d->n)
             d->n = other->n;
     }
     /* The policy sends the pages for an escalation and for a new team. */
     d->n =
         action_is(d, ACTION_RESPONDER) || action_target(d) == NAMES_USER ? next_number(g, d->n) : 0;
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
             at + ACTION_ACK_ID_N >= sizeof(d->acks))
             continue;
@@ -179,8 +180,8 @@ static void prepare_request(const struct global *g, const struct incident *i,
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)
 {
     bool is_escalation = action_is(d, ACTION_ESCALATED);
-    bool restarts =
-        is_escalation && escalation_restarts(g, i) && !(d->urgent && i->low_urgency_step);
+    bool restarts = is_escalation && escalation_restarts(g, i) &&
+                    !(d->urgent && i->facts.shared.low_urgency_step);
 
     d->outranks = !action_is(d, ACTION_RESPONDER);
     d->begins_run = action_is(d, ACTION_REASSIGNED);

@@ -260,7 +260,7 @@ static bool forget_incidents(struct global *g, size_t limit, struct out *out)
         bool expired = node_now(g).wall_ms - i->resolved_wall_ms > node_config(g)->retention_ms;
 
         next = incident_next(i);
-        if (i->resolved && (expired || incident_count(g) > limit) && !has_firing(i)) {
+        if (i->facts.resolved && (expired || incident_count(g) > limit) && !has_firing(i)) {
             if (!expired)
                 note_eviction(g, i, out);
             incident_forget(g, i, out);

@@ -64,7 +64,7 @@ static void revoke_if_triggered(struct global *g, struct incident *i, struct out
     int64_t triggered = 0;
     bool any = false;
 
-    VEC_EACH (&i->acks, const struct ack, a)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a)
         any |= !a->revoked && str_starts(str_from(a->id), STR(SENDER_ACK_PREFIX));
     if (!any)
         return;
@@ -78,7 +78,7 @@ static void revoke_if_triggered(struct global *g, struct incident *i, struct out
 
 void sender_acks_review(struct global *g, struct incident *i, struct out *out)
 {
-    if (i->resolved || TAILQ_EMPTY(&i->holding))
+    if (i->facts.resolved || TAILQ_EMPTY(&i->holding))
         return;
     acknowledge_if_complete(g, i, out);
     revoke_if_triggered(g, i, out);

@@ -38,7 +38,7 @@ static bool overrides_site(const struct incident *i)
 {
     const struct report *report;
 
-    if (i->owner.run == 0)
+    if (i->facts.shared.owner.run == 0)
         return false;
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         if (report->edge_suppressed && report->ignores_copy)
@@ -51,7 +51,7 @@ struct standby_hold standby_hold_of(const struct global *g, const struct inciden
 {
     struct standby_hold hold = {0};
 
-    if (i->resolved || i->system != NULL)
+    if (i->facts.resolved || i->system != NULL)
         return hold;
     hold.overrides = incident_outranks(i) ? 2 : overrides_site(i);
     if (incident_assigned_team(g, i) != NULL && incident_gate(g, i) == GATE_ALERTS_SUPPRESSED)

@@ -30,14 +30,14 @@ static void set_aside(const struct global *g, struct report *report)
 {
     standing_set(g, report, STANDING_BYSTANDER);
     report->suppression.spans_gap = true;
-    report->gaps = report->incident->ends.gaps;
+    report->gaps = report->incident->facts.shared.ends.gaps;
 }
 
 /* ---- resolving ---- */
 
 static bool may_resolve(const struct incident *i)
 {
-    if (i->resolved || TAILQ_EMPTY(&i->holding))
+    if (i->facts.resolved || TAILQ_EMPTY(&i->holding))
         return false;
     if (i->standings.firing[STANDING_UNSUPPRESSED] > 0)
         return false;
@@ -90,7 +90,8 @@ void suppressed_follow_resolve(struct global *g, struct incident *i, const struc
                                struct out *out)
 {
     /* The incident has reopened since that resolve. */
-    if (remote->ends.gaps < i->ends.gaps || facts_step_cmp(&remote->facts, &i->facts) < 0)
+    if (remote->facts.shared.ends.gaps < i->facts.shared.ends.gaps ||
+        facts_step_cmp(&remote->facts, &i->facts) < 0)
         return;
     if (!may_resolve(i))
         return;
@@ -103,7 +104,7 @@ void suppressed_follow_resolve(struct global *g, struct incident *i, const struc
 /* Otherwise, no one is affected if the incident reopens. */
 static bool has_concerned_anyone(const struct incident *i)
 {
-    return i->at.step >= 0 || i->at.run > 0 || i->acks.n > 0;
+    return i->facts.shared.at.step >= 0 || i->facts.shared.at.run > 0 || i->facts.shared.acks.n > 0;
 }
 
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,
@@ -132,9 +133,9 @@ bool suppressed_were_alone(const struct incident *i)
 
 void suppressed_note_return(const struct global *g, struct report *report)
 {
-    if (!report_is_left_out(report) || report->incident->forced)
+    if (!report_is_left_out(report) || report->incident->facts.shared.forced)
         return;
-    if (report->incident->resolved)
+    if (report->incident->facts.resolved)
         set_aside(g, report);
     else
         standing_set(g, report,
@@ -149,18 +150,19 @@ static bool has_moved_too_early(const struct global *g, const struct incident *i
 {
     const struct incident *next = dedup_find(g, str_from(i->dedup_key))->last;
 
-    if (!i->resolved || i->forced || remote->ends.gaps <= i->ends.gaps)
+    if (!i->facts.resolved || i->facts.shared.forced ||
+        remote->facts.shared.ends.gaps <= i->facts.shared.ends.gaps)
         return false;
     if (i->standings.moved == 0 && !i->standings.has_left_out)
         return false;
     /* The other node has moved them too by now. */
-    if (remote->resolved &&
+    if (remote->facts.resolved &&
         node_now(g).wall_ms - remote->resolved_wall_ms >= node_config(g)->reopen_window_ms)
         return false;
     if (next == NULL || next->generation != i->generation + 1)
         return false;
     /* Once the next generation has any facts, the other nodes follow it instead. */
-    return !next->resolved && generation_is_unused(g, next);
+    return !next->facts.resolved && generation_is_unused(g, next);
 }
 
 void suppressed_undo_move(struct global *g, struct incident *i, const struct incident *remote,
@@ -193,7 +195,7 @@ static bool has_reopened_at_peer(const struct global *g, const struct incident *
 
     if (d->last != i || d->mirror_generation != i->generation)
         return false;
-    return d->mirror_open && i->ends.gaps > TAILQ_FIRST(&i->holding)->gaps;
+    return d->mirror_open && i->facts.shared.ends.gaps > TAILQ_FIRST(&i->holding)->gaps;
 }
 
 /* ---- reviews ---- */
@@ -239,7 +241,7 @@ static void move_bystanders(struct global *g, struct incident *i, struct out *ou
 
 void suppressed_review(struct global *g, struct incident *i, struct out *out)
 {
-    if (!i->resolved)
+    if (!i->facts.resolved)
         apply_request(g, i, out);
     /* A restart or a new holder has ended a suppression. */
     while (incident_holds_bystanders(i) && i->standings.firing[STANDING_UNSUPPRESSED] > 0) {

@@ -349,8 +349,8 @@ static const struct ack *ack_of(const struct incident *i, struct str user)
 {
     const struct ack *any = NULL;
 
-    for (size_t n = i->acks.n; n > 0; n--) {
-        const struct ack *a = &i->acks.v[n - 1];
+    for (size_t n = i->facts.shared.acks.n; n > 0; n--) {
+        const struct ack *a = &i->facts.shared.acks.v[n - 1];
 
         if (a->revoked)
             continue;
@@ -463,7 +463,7 @@ static bool is_effective_locally(const struct global *g, const struct incident *
     struct str winner;
     enum pager who = confirming_node(g, i, &winner);
 
-    return i->resolved || who == PAGER_SELF || is_alone(g, winner);
+    return i->facts.resolved || who == PAGER_SELF || is_alone(g, winner);
 }
 
 /* An action is stored only in its mirror, and a repeated request writes nothing. The entry

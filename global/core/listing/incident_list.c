@@ -51,9 +51,9 @@ static void put_responder_names(struct json_writer *w, const struct incident *i)
     struct str names[RESPONDER_NAMES_MAX];
     size_t n = 0;
 
-    if (i->owner.user[0] != '\0')
-        names[n++] = str_from(i->owner.user);
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
+    if (i->facts.shared.owner.user[0] != '\0')
+        names[n++] = str_from(i->facts.shared.owner.user);
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         bool skip = page->failed || n == RESPONDER_NAMES_MAX;
 
         for (size_t k = 0; k < n; k++)
@@ -71,7 +71,7 @@ void incident_list_put_fields(struct json_writer *w, const struct incident *i)
 {
     if (summary_of(i).n > 0)
         json_put_str(w, "summary", summary_of(i));
-    if (!i->resolved)
+    if (!i->facts.resolved)
         put_responder_names(w, i);
 }
 
@@ -84,17 +84,18 @@ static bool is_user_target(const char *target, struct str user)
 
 static bool involves_user(const struct incident *i, struct str user)
 {
-    bool found = i->owner.user[0] != '\0' && str_eq_c(user, i->owner.user);
+    bool found =
+        i->facts.shared.owner.user[0] != '\0' && str_eq_c(user, i->facts.shared.owner.user);
 
-    for (size_t n = 0; n < i->paged.n; n++)
-        found |= is_user_target(i->paged.v[n]->target, user);
-    VEC_EACH (&i->step_pages, const struct step_page, page)
+    for (size_t n = 0; n < i->facts.paged.n; n++)
+        found |= is_user_target(i->facts.paged.v[n]->target, user);
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page)
         found |= is_user_target(page->target, user);
-    VEC_EACH (&i->notified, const struct notified_receiver, r)
+    VEC_EACH (&i->facts.notified, const struct notified_receiver, r)
         found |= is_user_target(r->name, user);
-    VEC_EACH (&i->acks, const struct ack, a)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a)
         found |= str_eq_c(user, a->user);
-    VEC_EACH (&i->actions, const struct incident_action, d)
+    VEC_EACH (&i->facts.actions, const struct incident_action, d)
         found |= action_is(d, ACTION_RESPONDER) && strcmp(d->target_kind, "user") == 0 &&
                  str_eq_c(user, d->name);
     return found;
@@ -106,7 +107,7 @@ static bool matches_team(const struct incident *i, const struct incident_query *
         if (str_eq(t->name, q->team))
             return true;
     }
-    return str_eq_c(q->team, i->team_name);
+    return str_eq_c(q->team, i->facts.shared.team_name);
 }
 
 static bool matches_search(const struct incident *i, const struct incident_query *q,
@@ -114,7 +115,7 @@ static bool matches_search(const struct incident *i, const struct incident_query
 {
     struct arena *a CLEARED_ARENA = arena_new(256);
     const struct str parts[] = {incident_id(i), incident_full_title(i, a), summary_of(i),
-                                str_from(i->team_name)};
+                                str_from(i->facts.shared.team_name)};
 
     buf_reset(text);
     for (size_t n = 0; n < ARRAY_SIZE(parts); n++) {
@@ -132,7 +133,7 @@ static bool matches_search(const struct incident *i, const struct incident_query
 static bool matches(const struct global *g, const struct incident *i,
                     const struct incident_query *q, struct str user, struct buf *text)
 {
-    if (i->resolved && i->resolved_wall_ms < q->since_wall_ms)
+    if (i->facts.resolved && i->resolved_wall_ms < q->since_wall_ms)
         return false;
     return (q->team.n == 0 || matches_team(i, q)) &&
            (q->site.n == 0 || incident_has_site(i, q->site)) &&
@@ -194,11 +195,12 @@ static void keep_level(struct incident_listing *list, struct str id)
 
 static enum incident_group group_of(const struct global *g, const struct incident *i)
 {
-    if (i->resolved)
+    if (i->facts.resolved)
         return GROUP_RESOLVED;
     if (incident_suppressed(g, i))
         return GROUP_SUPPRESSED;
-    return incident_acked(i) && i->new_alerts.n == 0 ? GROUP_ACKNOWLEDGED : GROUP_UNACKNOWLEDGED;
+    return incident_acked(i) && i->facts.shared.new_alerts.n == 0 ? GROUP_ACKNOWLEDGED
+                                                                  : GROUP_UNACKNOWLEDGED;
 }
 
 static int by_position(const void *a, const void *b)
@@ -239,7 +241,7 @@ struct incident_listing incident_list_build(const struct global *g, const struct
             continue;
         entry.group = group_of(g, i);
         incident_counts_add(&list.counts, incident_state(i), entry.group);
-        if (q->by_priority && !i->resolved) {
+        if (q->by_priority && !i->facts.resolved) {
             entry.low_urgency = incident_is_low_urgency(g, i);
             entry.severity = incident_severity(g, i);
         }

@@ -186,12 +186,12 @@ static bool has_ack(const struct gathered_entries *all, const struct ack *a)
 static void add_missing_actions(const struct incident *i, struct arena *a,
                                 struct gathered_entries *all)
 {
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (!has_action(all, str_from(d->id)))
             *VEC_PUSH(all) = (struct gathered_entry){
                 .event = action_timeline_entry(d, a), .order_ms = d->at_wall_ms, .node = STR_EMPTY};
     }
-    VEC_EACH (&i->acks, const struct ack, k) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, k) {
         if (!has_ack(all, k) && !standby_ack_was_ignored(i, k))
             *VEC_PUSH(all) = (struct gathered_entry){.event = {.at_wall_ms = k->at_wall_ms,
                                                                .what = STR("acknowledged"),

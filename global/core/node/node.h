@@ -154,9 +154,9 @@ struct node_modules {
     struct alerts_view *alerts_view;
 };
 
-/* `struct global` starts with these reports, which lets the accessors below be inline. */
+/* `struct global` starts with these members, which lets the accessors below be inline. */
 struct node_head {
-    struct engine engine; /* Must be the first report. */
+    struct engine engine; /* Must be the first member. */
     struct node_context context;
     struct node_modules modules;
 };

@@ -10,7 +10,8 @@
 
 bool incident_accepts_answers(const struct global *g, const struct incident *i)
 {
-    return !i->resolved || (incident_is_in_gap(g, i) && !sent_pages_show_resolved(&i->paged));
+    return !i->facts.resolved ||
+           (incident_is_in_gap(g, i) && !sent_pages_show_resolved(&i->facts.paged));
 }
 
 /* ---- finding the message ---- */
@@ -20,7 +21,7 @@ static const struct message_fact *quoted_message(const struct incident *i, struc
 {
     const struct message_fact *ret = NULL;
 
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (m->sent_wall_ms - (ref.in_seconds ? m->sent_wall_ms % MS_PER_S : 0) !=
                 ref.sent_wall_ms ||
             (ref.key.n > 0 && !str_eq_c(ref.key, m->key)))
@@ -35,7 +36,7 @@ static const struct message_fact *quoted_message(const struct incident *i, struc
 /* Returns whether the message only repeats an earlier one, as the reminder in a digest does. */
 static bool is_repetition(const struct incident *i, const struct message_fact *m)
 {
-    for (const struct message_fact *o = i->messages.v; o < m; o++) {
+    for (const struct message_fact *o = i->facts.messages.v; o < m; o++) {
         if (!o->failed && strcmp(o->recipient, m->recipient) == 0 && o->owner == m->owner &&
             o->run == m->run && o->gaps == m->gaps && firing_set_eq(&o->firings, &m->firings))
             return true;
@@ -56,7 +57,7 @@ static const struct message_fact *latest_message(const struct global *g, const s
 {
     const struct message_fact *ret = NULL;
 
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if ((!m->failed || ret == NULL || ret->failed) &&
             (ref.key.n > 0 ? str_eq_c(ref.key, m->key) : is_recipient(g, m->recipient, ref)) &&
             (ret == NULL || ret->firings.listed.n <= m->firings.listed.n || !is_repetition(i, m)))
@@ -67,7 +68,7 @@ static const struct message_fact *latest_message(const struct global *g, const s
 
 static bool has_fact(const struct incident *i, const struct sent_page *p)
 {
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (strcmp(m->recipient, p->target) == 0 && m->sent_wall_ms >= p->sent_wall_ms)
             return true;
     }
@@ -81,16 +82,16 @@ static int64_t unrecorded_page_wall_ms(const struct global *g, const struct inci
 {
     int64_t ret = 0;
 
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if (is_recipient(g, (*p)->target, ref) && !has_fact(i, *p))
             ret = max_i64(ret, (*p)->sent_wall_ms != 0 ? (*p)->sent_wall_ms : node_now(g).wall_ms);
     }
-    VEC_EACH (&i->step_pages, struct step_page, page) {
+    VEC_EACH (&i->facts.step_pages, struct step_page, page) {
         if (!page->done && !page->failed && !page->own && is_recipient(g, page->target, ref) &&
             (page->tried_after_ms > 0 ||
              !target_gets_digests(node_config(g), str_from(page->target))) &&
             page->due_mono_ms <= node_now(g).mono_ms)
-            ret = max_i64(ret, max_i64(i->step_wall_ms, page->due_wall_ms));
+            ret = max_i64(ret, max_i64(i->facts.shared.step_wall_ms, page->due_wall_ms));
     }
     return ret;
 }
@@ -101,7 +102,8 @@ static struct answer_scope scope_of_fact(const struct incident *i, const struct 
 {
     struct answer_scope ret = {.message = m, .sent_wall_ms = m->sent_wall_ms};
 
-    if (m->owner < i->owner.n && (i->owner.run > 0 || i->owner.user[0] != '\0'))
+    if (m->owner < i->facts.shared.owner.n &&
+        (i->facts.shared.owner.run > 0 || i->facts.shared.owner.user[0] != '\0'))
         ret.outdated = REASSIGNED;
     else if (message_has_ended(i, m))
         ret.outdated = FIRED_AGAIN;
@@ -112,9 +114,9 @@ static struct answer_scope scope_of_time(const struct incident *i, int64_t sent_
 {
     struct answer_scope ret = {.sent_wall_ms = sent_wall_ms};
 
-    if (older_gaps_before(&i->facts, sent_wall_ms) < i->ends.notified)
+    if (older_gaps_before(&i->facts, sent_wall_ms) < i->facts.shared.ends.notified)
         ret.outdated = FIRED_AGAIN;
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED) && d->at_wall_ms > sent_wall_ms)
             ret.outdated = REASSIGNED;
     }

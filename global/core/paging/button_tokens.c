@@ -23,10 +23,12 @@ _Static_assert(TOKEN_MAX + 2 <= BUTTON_DATA_MAX, "a button must hold the action 
  * list evicts revoked acks, so all of its entries count, and the epoch never decreases. */
 unsigned incident_button_epoch(const struct incident *i)
 {
-    unsigned epoch = i->restart.run > i->at.run ? i->restart.run : i->at.run;
+    unsigned epoch = i->facts.shared.restart.run > i->facts.shared.at.run
+                         ? i->facts.shared.restart.run
+                         : i->facts.shared.at.run;
 
-    VEC_EACH (&i->acks, const struct ack, a)
-        epoch += a->revoked || i->acks.n >= INCIDENT_ACKS_MAX;
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a)
+        epoch += a->revoked || i->facts.shared.acks.n >= INCIDENT_ACKS_MAX;
     return epoch;
 }
 

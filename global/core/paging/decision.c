@@ -30,14 +30,14 @@ _Static_assert(PAGE_DELAY_MAX_MS - USER_AFTER_MS_MAX == 0, "a restart must keep 
 
 bool incident_step_is_interrupted(const struct incident *i)
 {
-    return i->resumed_mono_ms != 0 || run_has_lost_firings(&i->shared);
+    return i->resumed_mono_ms != 0 || run_has_lost_firings(&i->facts.shared);
 }
 
 bool incident_is_known_to_fire(const struct global *g, const struct incident *i)
 {
     const struct report *report;
 
-    if (i->resolved)
+    if (i->facts.resolved)
         return false;
     if (i->system != NULL)
         return !incident_suppressed(g, i);
@@ -51,7 +51,8 @@ bool incident_is_known_to_fire(const struct global *g, const struct incident *i)
 
 int64_t incident_request_offset_ms(const struct global *g, const struct incident *i)
 {
-    return node_now(g).wall_ms - i->step_wall_ms - (node_now(g).mono_ms - i->step_mono_ms);
+    return node_now(g).wall_ms - i->facts.shared.step_wall_ms -
+           (node_now(g).mono_ms - i->step_mono_ms);
 }
 
 /* ---- lookups ---- */
@@ -189,7 +190,7 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
     in->urgency.hours_begin_ms = urgency_restart_mono(g, i, false);
     in->urgency.finished_hours_begin_ms = urgency_restart_mono(g, i, true);
     in->sites.are_unreachable =
-        !i->resolved && !in->firings.is_suppressed && incident_is_unreachable(g, i);
+        !i->facts.resolved && !in->firings.is_suppressed && incident_is_unreachable(g, i);
     if (!in->sites.are_unreachable)
         return;
     in->sites.hold = i->rule != NULL && i->rule->hold_on_site_silent;
@@ -221,10 +222,10 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
         .step_known_ms = i->step_received_mono_ms,
         .request_offset_ms = incident_request_offset_ms(g, i),
         .run_has_finished = i->terminal != NULL,
-        .requests_are_ordered = i->actions.n > 0 && node_lacking(g, CAN_OUTRANK).n == 0,
-        .firings = {.is_resolved = i->resolved,
+        .requests_are_ordered = i->facts.actions.n > 0 && node_lacking(g, CAN_OUTRANK).n == 0,
+        .firings = {.is_resolved = i->facts.resolved,
                     .is_suppressed =
-                        scope != INPUT_POLICY && !i->resolved && incident_suppressed(g, i),
+                        scope != INPUT_POLICY && !i->facts.resolved && incident_suppressed(g, i),
                     .is_one_problem = i->rule != NULL && i->rule->ack_covers_all,
                     /* It is kept up to date only once the run has finished. */
                     .unnamed_since_ms = i->terminal != NULL ? i->unnamed_since_mono_ms : 0,
@@ -236,7 +237,7 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
         .policies = {policy_of(g, i, 0, ret->delays_ms[0]), policy_of(g, i, 1, ret->delays_ms[1])},
         .urgency = {.is_low = incident_is_low_urgency(g, i), .defer = defer, .calendar = ret},
         .has_assignee = incident_has_assignee(g, i),
-        .lacks_team = !str_eq(i->team->name, str_from(i->team_name)),
+        .lacks_team = !str_eq(i->team->name, str_from(i->facts.shared.team_name)),
         .reopen_window_ms = node_config(g)->reopen_window_ms,
         .configured_ms = node_context(g)->configured_mono_ms,
         .lookups = &lookups,
@@ -250,7 +251,7 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
         ret->in.sites.affected = incident_unsuppressed_site_count(i);
     if (scope == INPUT_WAKE_UP)
         add_wake_up_input(g, i, &ret->in);
-    if (scope == INPUT_FOLLOWUPS && i->resolved)
+    if (scope == INPUT_FOLLOWUPS && i->facts.resolved)
         ret->in.resolve = resolve_of(g, i);
     return &ret->in;
 }

@@ -38,7 +38,7 @@ static void record_digest_delivery(struct global *g, uint64_t id, struct out *ou
         struct incident *i = members.v[n];
         const struct digest_record *r = digest_records_find(&i->digests, id);
 
-        if (i->resolved || r->key[0] == '\0')
+        if (i->facts.resolved || r->key[0] == '\0')
             continue;
         delivered_record(g, i, str_from(r->key), str_from(r->target), str_from(r->reason));
     }
@@ -52,7 +52,7 @@ void delivered_report(struct global *g, struct str subject, struct str key, stru
 
     if (digest_id_parse(subject, &digest))
         record_digest_delivery(g, digest, out);
-    if (i != NULL && !i->resolved)
+    if (i != NULL && !i->facts.resolved)
         delivered_record(g, i, key, target, reason);
 }
 
@@ -124,7 +124,7 @@ static struct awaited_report awaited_report_of(const struct global *g, const str
         sms_gateway_of(r->v[d->integration].integration, r->v[d->integration].config));
     if (timeout_ms == 0)
         return ret;
-    VEC_EACH (&i->messages, const struct message_fact, m) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (carries_page(i, m, d))
             ret = (struct awaited_report){m->sent_wall_ms, m->sent_wall_ms + timeout_ms};
     }
@@ -147,7 +147,7 @@ static const struct step_page *next_method(const struct global *g, const struct 
     const struct step_page *next = NULL;
     bool next_wakes = false;
 
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         bool wakes;
 
         if (!is_other_method(page, d))
@@ -185,13 +185,13 @@ int64_t missing_reports_review(struct global *g, struct incident *i, struct out 
     const struct now now = node_now(g);
     int64_t wake_ms = TIME_NEVER;
 
-    VEC_EACH (&i->deliveries, const struct delivery, d) {
+    VEC_EACH (&i->facts.deliveries, const struct delivery, d) {
         const struct awaited_report report = awaited_report_of(g, i, d);
         const struct step_page *page, *next;
 
         if (report.due_wall_ms == 0 || !decision_owes_page(g, i, &d->reason))
             continue;
-        page = step_page_find(&i->step_pages, str_from(d->target), &d->reason);
+        page = step_page_find(&i->facts.step_pages, str_from(d->target), &d->reason);
         if (page == NULL || !delivery_is_for_step_page(&i->facts, d, page))
             continue;
         next = next_method(g, i, d, report);

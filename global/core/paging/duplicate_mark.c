@@ -103,10 +103,11 @@ enum doubt doubt_of_next_step(const struct global *g, const struct incident *i, 
     /* Nodes raise low-urgency alarms at different times, so such a takeover is no failure. */
     if (takes_over && !(is_alarm(i) && incident_is_low_urgency(g, i)))
         return DOUBT_TAKEOVER;
-    if (i->claim == CLAIM_HERE && i->step_doubt != DOUBT_NONE && (repeats || i->empty_steps > 0))
+    if (i->claim == CLAIM_HERE && i->step_doubt != DOUBT_NONE &&
+        (repeats || i->facts.shared.empty_steps > 0))
         return i->step_doubt;
-    if (i->at.step >= 0 ||
-        ((i->begun_mono_ms != 0 || i->owner.n > 0) &&
+    if (i->facts.shared.at.step >= 0 ||
+        ((i->begun_mono_ms != 0 || i->facts.shared.owner.n > 0) &&
          i->step_mono_ms > max_i64(i->begun_mono_ms, node_context(g)->started_mono_ms)))
         cause_ms = max_i64(cause_ms, i->step_mono_ms);
     return doubt_since(g, i, min_i64(now_ms, urgency_defer_mono(g, i, max_i64(cause_ms, 0))));

@@ -24,7 +24,7 @@ struct answer_end {
 
 static struct answer_end answer_end_of(const struct incident *i, struct str who, const char *why)
 {
-    const struct ack *a = ack_list_last(&i->acks);
+    const struct ack *a = ack_list_last(&i->facts.shared.acks);
 
     return (struct answer_end){who, why, a != NULL && !a->revoked ? str_from(a->id) : STR_EMPTY,
                                incident_acked(i)};
@@ -43,13 +43,14 @@ static void report_answer_end(struct global *g, struct incident *i, const struct
 static void report_partial_end(struct global *g, struct incident *i, const struct answer_end *end,
                                struct out *out)
 {
-    size_t uncovered = i->new_alerts.n;
-    bool had_firings = ack_list_covers_unsuppressed(&i->acks), uncovers;
+    size_t uncovered = i->facts.shared.new_alerts.n;
+    bool had_firings = ack_list_covers_unsuppressed(&i->facts.shared.acks), uncovers;
 
     report_answer_end(g, i, end, out);
-    uncovers = incident_has_ack(i) ? i->new_alerts.n > uncovered : had_firings;
+    uncovers = incident_has_ack(i) ? i->facts.shared.new_alerts.n > uncovered : had_firings;
     /* M3: a finished run for other firings would never name these. */
-    if (answers_leave_no_run(&i->shared, end->had_stopped_run) || (uncovers && i->terminal != NULL))
+    if (answers_leave_no_run(&i->facts.shared, end->had_stopped_run) ||
+        (uncovers && i->terminal != NULL))
         incident_restart_run(g, i, STR_EMPTY);
 }
 
@@ -60,7 +61,7 @@ void incident_revoke_acks(struct global *g, struct incident *i, struct str who, 
 
     if (end.had_stopped_run)
         facts_cancel_pending_pages(&i->facts);
-    VEC_EACH (&i->acks, const struct ack, a)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a)
         facts_end_answer(&i->facts, a);
     report_answer_end(g, i, &end, out);
 }
@@ -72,7 +73,7 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     const struct answer_end end = answer_end_of(i, who, why);
     bool any = false;
 
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked || a->at_wall_ms >= before_wall_ms || !str_starts(str_from(a->id), prefix))
             continue;
         facts_end_answer(&i->facts, a);
@@ -102,7 +103,8 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
 static bool ends_snooze(const struct incident *i, const struct new_facts *facts)
 {
     VEC_EACH (facts, const struct new_fact, fact) {
-        if (fact->kind == FACT_ANSWER_ENDED && &i->acks.v[fact->index] == ack_current_snooze(i))
+        if (fact->kind == FACT_ANSWER_ENDED &&
+            &i->facts.shared.acks.v[fact->index] == ack_current_snooze(i))
             return true;
     }
     return false;
@@ -119,10 +121,11 @@ static struct answer_end explain_answer_end(const struct incident *i, const stru
     case RULE_MISSED_ANSWER:
         return (struct answer_end){.who = str_from(d->by),
                                    .why = arena_fmt(a, "the incident was %s", d->what).p,
-                                   .key = str_from(i->acks.v[last->index].id)};
+                                   .key = str_from(i->facts.shared.acks.v[last->index].id)};
     case RULE_REMOVED_USER:
-        return answer_end_of(i, STR("reload"),
-                             arena_fmt(a, "user %s was removed", i->acks.v[last->index].user).p);
+        return answer_end_of(
+            i, STR("reload"),
+            arena_fmt(a, "user %s was removed", i->facts.shared.acks.v[last->index].user).p);
     case RULE_ANSWERS_OUTLIVED:
         return answer_end_of(i, STR("reopen_window"),
                              "the incident was resolved but is firing again");
@@ -143,7 +146,7 @@ void incident_start_timers(const struct global *g, struct incident *i)
 {
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     i->other_since_mono_ms = i->suppressed_mono_ms = i->resumed_mono_ms = 0;
-    if (i->at.step < 0) {
+    if (i->facts.shared.at.step < 0) {
         free(i->terminal);
         i->terminal = NULL;
     }
@@ -164,7 +167,7 @@ static void report_new_firings(struct global *g, struct incident *i, struct out 
 
 static void report_step(struct global *g, struct incident *i, struct out *out)
 {
-    const struct policy *p = phase_policy(g, i, i->at.phase);
+    const struct policy *p = phase_policy(g, i, i->facts.shared.at.phase);
 
     node_modules(g)->escalation_counts->claims++;
     out_ledger(
@@ -172,19 +175,21 @@ static void report_step(struct global *g, struct incident *i, struct out *out)
                  .verdict = LEDGER_STEP_CLAIMED,
                  .incident = incident_id(i),
                  .generation = i->generation,
-                 .phase = i->at.phase,
-                 .round = i->at.round,
-                 .step = (unsigned)i->at.step,
+                 .phase = i->facts.shared.at.phase,
+                 .round = i->facts.shared.at.round,
+                 .step = (unsigned)i->facts.shared.at.step,
                  .cause = str_from(i->step_doubt != DOUBT_SPLIT ? doubt_name(i->step_doubt) : "")});
-    incident_add_entry(g, i, out, "step", STR_EMPTY,
-                       i->at.to_assignee ? STR("the assignee is paged first")
-                       : i->at.to_acker
-                           ? STR("the user who last acknowledged the incident is paged first")
-                           : arena_fmt(out_arena(out), "policy " STR_FMT ", round %u, step %d",
-                                       STR_ARG(p->name), i->at.round - i->at.first_round + 1,
-                                       i->at.step + 1));
-    if (i->empty_steps > 0) {
-        bool whole_round = i->empty_steps >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
+    incident_add_entry(
+        g, i, out, "step", STR_EMPTY,
+        i->facts.shared.at.to_assignee ? STR("the assignee is paged first")
+        : i->facts.shared.at.to_acker
+            ? STR("the user who last acknowledged the incident is paged first")
+            : arena_fmt(out_arena(out), "policy " STR_FMT ", round %u, step %d", STR_ARG(p->name),
+                        i->facts.shared.at.round - i->facts.shared.at.first_round + 1,
+                        i->facts.shared.at.step + 1));
+    if (i->facts.shared.empty_steps > 0) {
+        bool whole_round = i->facts.shared.empty_steps >= p->steps_n &&
+                           i->facts.shared.at.step + 1 >= (int)p->steps_n;
 
         node_modules(g)->escalation_counts->empty_rounds += whole_round;
         incident_add_entry(g, i, out, "nobody", STR_EMPTY,
@@ -193,7 +198,8 @@ static void report_step(struct global *g, struct incident *i, struct out *out)
                                : STR("no one is on call for this step"));
         OUT_LOG(out, whole_round ? LOG_ERROR : LOG_WARN, COMPONENT,
                 "no one is on call for the escalation step", KV("incident", incident_id(i)),
-                KV("policy", p->name), KV("step", i->at.step + 1), KV("whole_round", whole_round));
+                KV("policy", p->name), KV("step", i->facts.shared.at.step + 1),
+                KV("whole_round", whole_round));
     }
 }
 
@@ -229,7 +235,7 @@ static void report_pages(struct global *g, struct incident *i, const struct new_
     if (facts->rule == RULE_STEP)
         report_step(g, i, out);
     else if (facts->rule == RULE_REQUEST_PAGES && !new_facts_have(facts, FACT_PAGE))
-        report_empty_request(g, i, &i->actions.v[facts->v[0].index], out);
+        report_empty_request(g, i, &i->facts.actions.v[facts->v[0].index], out);
     else if (facts->rule == RULE_REMOVED_RECEIVER)
         report_removed_receiver(i, facts->v[0].page.target, new_facts_have(facts, FACT_PAGE), out);
     else if (facts->rule == RULE_UNNAMED_FIRINGS)
@@ -237,10 +243,10 @@ static void report_pages(struct global *g, struct incident *i, const struct new_
                            STR("the alerts in the earlier pages are resolved or suppressed"));
     else if (facts->rule == RULE_SEVERITY)
         incident_add_entry(g, i, out, "severity", STR_EMPTY,
-                           str_from(severity_name(i->severity_paged)));
+                           str_from(severity_name(i->facts.shared.severity_paged)));
     else if (facts->rule == RULE_THRESHOLD)
         incident_add_entry(g, i, out, "threshold", STR_EMPTY,
-                           arena_fmt(out_arena(out), "%lu", i->sites_paged));
+                           arena_fmt(out_arena(out), "%lu", i->facts.shared.sites_paged));
 }
 
 static bool record_fact(struct global *g, struct incident *i, const struct new_fact *fact,

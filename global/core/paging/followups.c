@@ -75,7 +75,7 @@ static void free_message(struct global *g, struct followup_message *m, struct ou
 
 void followups_cancel(struct global *g, struct incident *i, struct out *out)
 {
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if ((*p)->message != NULL)
             free_message(g, (*p)->message, out);
     }
@@ -83,7 +83,7 @@ void followups_cancel(struct global *g, struct incident *i, struct out *out)
 
 static void prepare_eviction(struct global *g, struct incident *i, struct out *out)
 {
-    struct sent_page *p = sent_page_to_evict(&i->paged);
+    struct sent_page *p = sent_page_to_evict(&i->facts.paged);
 
     if (p != NULL && p->last_sent <= NOTICE_ACKNOWLEDGED) {
         node_modules(g)->followups->counts.forgotten++;
@@ -104,7 +104,7 @@ struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct se
     page.key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
     page.self_repeating &= page.key[0] == '\0';
     page.by = node_name(g);
-    if (sent_page_find(&i->paged, page.target, page.integration, page.key) == NULL)
+    if (sent_page_find(&i->facts.paged, page.target, page.integration, page.key) == NULL)
         prepare_eviction(g, i, out);
     incident_changed(g, i);
     return facts_page_sent(&i->facts, &page);
@@ -130,14 +130,14 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
 
 void sent_pages_keep_later(struct global *g, struct incident *i, const struct incident *remote)
 {
-    VEC_EACH (&remote->paged, struct sent_page *, it) {
+    VEC_EACH (&remote->facts.paged, struct sent_page *, it) {
         const struct sent_page *other = *it;
         struct sent_page *p =
-            sent_page_find(&i->paged, other->target, other->integration, other->key);
+            sent_page_find(&i->facts.paged, other->target, other->integration, other->key);
 
         if (p != NULL && other->last_sent == NOTICE_RESOLVED && p->last_sent == NOTICE_PAGE &&
             str_eq_c(str_from(p->by), node_name(g)) && strcmp(p->by, other->by) != 0 &&
-            sent_page_supersedes(other, p) && remote->resolved &&
+            sent_page_supersedes(other, p) && remote->facts.resolved &&
             p->sent_wall_ms > other->sent_wall_ms &&
             (p->sent_wall_ms > remote->resolved_wall_ms ||
              other->reopened_n >= other->page_count)) {
@@ -215,12 +215,12 @@ static bool has_reopened_elsewhere(const struct global *g, const struct incident
                     (site_find(g, str_from(*name)) == NULL || node_hears_site(g, str_from(*name)));
     for (const struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
          m = mirror_other_of_next(m)) {
-        bool is_later = i->reopenings.last_wall_ms > incident_end_wall_ms(i);
+        bool is_later = i->facts.shared.reopenings.last_wall_ms > incident_end_wall_ms(i);
 
-        if (m->ended_wall_ms != 0 || i->forced ||
+        if (m->ended_wall_ms != 0 || i->facts.shared.forced ||
             (!global_peer_alive(g, m->origin) && (!is_later || hears_all)))
             continue;
-        VEC_EACH (&i->paged, struct sent_page *, p)
+        VEC_EACH (&i->facts.paged, struct sent_page *, p)
             is_later |= (*p)->sent_wall_ms > i->resolved_wall_ms && str_eq_c(m->origin, (*p)->by);
         if (is_later)
             return true;
@@ -254,15 +254,15 @@ static int64_t earliest_send_mono_ms(const struct global *g, const struct incide
     if ((node_config(g)->nodes_n > 1 || i->recovered) && i->claim != CLAIM_HERE)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
     due_mono_ms = max_i64(due_mono_ms, node_context(g)->caught_up_mono_ms);
-    if (i->resolved && !i->forced && node_config(g)->nodes_n > 1)
+    if (i->facts.resolved && !i->facts.shared.forced && node_config(g)->nodes_n > 1)
         due_mono_ms = max_i64(due_mono_ms, backlogs_received_mono(g, i));
     /* This node has seen only some of the alerts resolve, so it waits for the node that knows more.
      */
-    if (i->resolved && (unrelayed_firing_peer(g, i).n > 0 || has_reopened_elsewhere(g, i)))
+    if (i->facts.resolved && (unrelayed_firing_peer(g, i).n > 0 || has_reopened_elsewhere(g, i)))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (was_paged_by_this_node(g, p))
         return due_mono_ms;
-    if (i->resolved && unrelayed_peer_may_reopen(g, i))
+    if (i->facts.resolved && unrelayed_peer_may_reopen(g, i))
         return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     /* The cluster and the edges both notice a failure long before PEER_ALIVE_MS has passed. */
     if ((global_peer_alive(g, by) &&
@@ -305,9 +305,9 @@ static const char *duplicate_cause_of(const struct global *g, const struct follo
 /* Returns whether the incident has reopened after an unreachable node was due to send `m`. */
 static bool may_have_notified_elsewhere(const struct global *g, const struct followup_message *m)
 {
-    const struct incident_reopenings *r = &m->incident->reopenings;
+    const struct incident_reopenings *r = &m->incident->facts.shared.reopenings;
 
-    return !m->incident->resolved && !was_paged_by_this_node(g, m->to) &&
+    return !m->incident->facts.resolved && !was_paged_by_this_node(g, m->to) &&
            m->due_mono_ms < node_now(g).mono_ms && r->last_flap_wall_ms > m->to->sent_wall_ms &&
            global_cluster_liveness(g, str_from(m->to->by)) != CLUSTER_NODE_ALIVE;
 }
@@ -338,10 +338,10 @@ void followups_review(struct global *g, struct incident *i, struct out *out)
 {
     const struct decide_input *in;
 
-    if (!node_context(g)->started || i->paged.n == 0 || i->history_only)
+    if (!node_context(g)->started || i->facts.paged.n == 0 || i->history_only)
         return;
     in = DECISION_INPUT(g, i, INPUT_FOLLOWUPS);
-    VEC_EACH (&i->paged, struct sent_page *, it) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, it) {
         struct sent_page *p = *it;
         struct followup o = decide_followup(in, p);
 
@@ -526,8 +526,9 @@ static const struct dedup *still_firing_as(const struct global *g, const struct 
         d = dedup_linked(g, d);
     if (d == NULL || d->last == NULL || d->last->standings.had_only_bystanders)
         return NULL;
-    return (d->last != i ? !d->last->resolved
-                         : i->forced && d->mirror_open && d->mirror_generation > i->generation)
+    return (d->last != i
+                ? !d->last->facts.resolved
+                : i->facts.shared.forced && d->mirror_open && d->mirror_generation > i->generation)
                ? d
                : NULL;
 }
@@ -552,7 +553,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     }
     if (!notice_is_wanted(to, m->event) ||
         (next != NULL && next->last != m->incident &&
-         sent_page_find(&next->last->paged, m->to->target, m->to->integration, "") != NULL)) {
+         sent_page_find(&next->last->facts.paged, m->to->target, m->to->integration, "") != NULL)) {
         finish(g, m, out);
         return TIME_NEVER;
     }

@@ -83,7 +83,7 @@ void service_page_set_handle(const struct global *g, struct sent_page *p, struct
  * the next page to the service a new page, even if the service is only paged in a later step. */
 static uint64_t level_of(const struct incident *i)
 {
-    return (uint64_t)i->at.run + i->severity_paged;
+    return (uint64_t)i->facts.shared.at.run + i->facts.shared.severity_paged;
 }
 
 static bool is_open(const struct global *g, const struct incident *i, const struct sent_page *p,
@@ -93,8 +93,9 @@ static bool is_open(const struct global *g, const struct incident *i, const stru
 
     /* The remaining time can exceed retrigger_after if a clock was set back or the setting was
      * lowered. The page is not reused in that case. */
-    return p->last_sent == NOTICE_PAGE && p->owner == i->owner.n && p->level >= level_of(i) &&
-           left_s > 0 && left_s <= (to->retrigger_ms + MS_PER_MIN) / MS_PER_S;
+    return p->last_sent == NOTICE_PAGE && p->owner == i->facts.shared.owner.n &&
+           p->level >= level_of(i) && left_s > 0 &&
+           left_s <= (to->retrigger_ms + MS_PER_MIN) / MS_PER_S;
 }
 
 /* Returns whether the page has no new reason. A step that a person has requested has `by` set, and
@@ -117,7 +118,7 @@ void service_page_continue(const struct global *g, const struct page *page, stru
     if (to == NULL || to->retrigger_ms == 0 || !is_plain_repeat(page, ret))
         return;
     entry = arena_fmt(a, "%s[%zu]", to->integration->name, to->index);
-    VEC_EACH (&page->incident->paged, struct sent_page *, p) {
+    VEC_EACH (&page->incident->facts.paged, struct sent_page *, p) {
         if (strcmp((*p)->target, page->target) == 0 && str_eq_c(entry, (*p)->integration))
             last = *p;
     }

@@ -94,7 +94,7 @@ static int64_t last_rule_wall_ms(const struct incident *i, const struct incident
 {
     int64_t ret = d->at_wall_ms;
 
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         if (request_has_page(d, &page->reason) && reason_is(&page->reason, REASON_REQUEST))
             ret = max_i64(ret, page->due_wall_ms);
     }
@@ -120,7 +120,7 @@ int64_t overdue_responders_review(struct global *g, struct incident *i, struct o
 {
     int64_t next_ms = TIME_NEVER;
 
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (action_is(d, ACTION_RESPONDER) && !d->overdue && request_waits(&i->facts, d))
             next_ms = min_i64(next_ms, review_request(g, i, d, out));
     }

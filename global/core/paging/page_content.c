@@ -37,9 +37,10 @@ static struct notice_alert *only_alert(const struct incident *i, const struct no
     struct notice_alert *ret = ARENA_NEW(a, struct notice_alert);
     struct label *l = ARENA_ARRAY(a, struct label, 2);
 
-    *ret = (struct notice_alert){.starts_wall_ms = i->opened_wall_ms,
-                                 .ends_wall_ms = i->resolved ? i->resolved_wall_ms : WALL_ABSENT,
-                                 .resolved = i->resolved};
+    *ret =
+        (struct notice_alert){.starts_wall_ms = i->opened_wall_ms,
+                              .ends_wall_ms = i->facts.resolved ? i->resolved_wall_ms : WALL_ABSENT,
+                              .resolved = i->facts.resolved};
     if (i->system != NULL) {
         l[0] = (struct label){STR("summary"), arena_str(a, i->system->summary)};
         ret->annotations = (struct labels){l, 1};
@@ -59,7 +60,7 @@ static struct notice_page *incident_details(const struct global *g, const struct
 {
     struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
-    unsigned severity = i->resolved ? SEVERITY_NONE : incident_severity(g, i);
+    unsigned severity = i->facts.resolved ? SEVERITY_NONE : incident_severity(g, i);
 
     for (size_t k = 0; k < i->sites.n; k++)
         sites[k] = arena_str(a, str_from(i->sites.v[k]));
@@ -68,13 +69,13 @@ static struct notice_page *incident_details(const struct global *g, const struct
         .detail = incident_detail(i, a),
         .low_urgency = incident_is_low_urgency(g, i),
         .opened_wall_ms = i->opened_wall_ms,
-        .ended_wall_ms = i->resolved ? max_i64(i->resolved_wall_ms, i->opened_wall_ms) : 0,
+        .ended_wall_ms = i->facts.resolved ? max_i64(i->resolved_wall_ms, i->opened_wall_ms) : 0,
         .generation = i->generation,
         .affected_sites = sites,
         .affected_sites_n = i->sites.n,
-        .team = arena_str(a, str_from(i->team_name)),
-        .severity =
-            str_from(severity_name(severity != SEVERITY_NONE ? severity : i->severity_paged)),
+        .team = arena_str(a, str_from(i->facts.shared.team_name)),
+        .severity = str_from(
+            severity_name(severity != SEVERITY_NONE ? severity : i->facts.shared.severity_paged)),
         .ack_url =
             arena_fmt(a, "%s/api/v1/incidents/%s/ack", node_context(g)->external_url, i->id)};
     return ret;
@@ -183,7 +184,7 @@ static struct str displayed_reason(const struct page *p, struct arena *a)
     /* M2: the number only gives a step's extra page its own key. */
     if (p->reason.kind == REASON_STEP)
         return arena_fmt(a, "step%s", p->reason.text + p->reason.redial_at);
-    VEC_EACH (&p->incident->actions, const struct incident_action, d) {
+    VEC_EACH (&p->incident->facts.actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED) && request_has_page(d, &p->reason))
             return arena_fmt(a, "given:%u%s", d->n, p->reason.text + p->reason.redial_at);
     }
@@ -205,7 +206,8 @@ static bool is_caused_by(const struct page *p, const struct incident_action *d)
     if (p->reason.kind == REASON_REQUEST)
         return request_of_page(&p->incident->facts, &p->reason) == d;
     if (reason_is(&p->reason, REASON_OWNER))
-        return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
+        return action_is(d, ACTION_REASSIGNED) &&
+               strcmp(d->name, p->incident->facts.shared.team_name) == 0;
     if (reason_is(&p->reason, REASON_URGENCY))
         return d->urgent && d->at.run + 1 == p->at.run;
     if (!reason_is(&p->reason, REASON_STEP) || p->reason.number > 0 ||
@@ -218,7 +220,7 @@ const struct incident_action *page_request(const struct page *p)
 {
     const struct incident_action *last = NULL;
 
-    VEC_EACH (&p->incident->actions, const struct incident_action, d)
+    VEC_EACH (&p->incident->facts.actions, const struct incident_action, d)
         last = is_caused_by(p, d) ? d : last;
     return last;
 }
@@ -281,7 +283,7 @@ static void add_author(const struct incident *i, struct notice_page *page, struc
         by = i->forced_by;
         comment = i->forced_comment;
     }
-    VEC_EACH (&i->acks, const struct ack, ack) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, ack) {
         if (page->event == NOTICE_ACKNOWLEDGED && !ack->revoked) {
             by = ack->user;
             comment = ack->comment;
@@ -289,7 +291,7 @@ static void add_author(const struct incident *i, struct notice_page *page, struc
         if (page->event == NOTICE_REOPENED && !ack->revoked && incident_acked(i))
             by = ack->user;
     }
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (page->event == NOTICE_REASSIGNED && action_is(d, ACTION_REASSIGNED)) {
             by = d->by;
             comment = d->text;
@@ -305,7 +307,7 @@ static bool has_open_successor(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
-    if (d == NULL || d->last == NULL || d->last == i || d->last->resolved)
+    if (d == NULL || d->last == NULL || d->last == i || d->last->facts.resolved)
         return false;
     /* M9: alerts that have always been suppressed are no return of the problem. */
     return TAILQ_EMPTY(&d->last->holding) || incident_involved_count(d->last) > 0;
@@ -322,14 +324,14 @@ static struct notice_page *followup_details(const struct global *g, const struct
 
     sha256_hex(tuple.p, tuple.n, hex);
     page->event = event;
-    if (event == NOTICE_REASSIGNED && i->owner.user[0] != '\0')
-        page->team = arena_str(a, str_from(i->owner.user));
+    if (event == NOTICE_REASSIGNED && i->facts.shared.owner.user[0] != '\0')
+        page->team = arena_str(a, str_from(i->facts.shared.owner.user));
     add_author(i, page, a);
     page->by_name = arena_str(a, user_display_name(node_config(g), page->by));
-    page->phase = i->at.phase;
-    page->round = i->at.round;
-    page->first_round = i->at.first_round;
-    page->step = (unsigned)max_i64(0, i->at.step);
+    page->phase = i->facts.shared.at.phase;
+    page->round = i->facts.shared.at.round;
+    page->first_round = i->facts.shared.at.first_round;
+    page->step = (unsigned)max_i64(0, i->facts.shared.at.step);
     page->target = arena_str(a, str_from(to->target));
     page->reason = str_from(notice_event_name(event));
     if (event == NOTICE_RESOLVED && has_open_successor(g, i))

@@ -39,7 +39,7 @@ static struct page *page_of(struct outbox_message *m)
 
 static struct step_page *step_page_of(const struct page *p)
 {
-    return step_page_find(&p->incident->step_pages, str_from(p->target), &p->reason);
+    return step_page_find(&p->incident->facts.step_pages, str_from(p->target), &p->reason);
 }
 
 /* Frees the page. Unless `out` is NULL, its request is canceled if it is in flight. */
@@ -100,7 +100,7 @@ static uint64_t integration_bit(size_t integration)
 static void reset_step_pages(const struct global *g, struct incident *i, struct str entry,
                              struct arena *a)
 {
-    VEC_EACH (&i->step_pages, struct step_page, step_page) {
+    VEC_EACH (&i->facts.step_pages, struct step_page, step_page) {
         const struct receiver *r =
             target_receiver(node_config(g), str_from(step_page->target), NULL);
 
@@ -180,12 +180,14 @@ static void page_key(const struct global *g, const struct incident *i,
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str name =
-        arena_fmt(a, "%s|%lu|%u|%u|%d|%.200s|%s|%zu", i->id, i->generation, i->at.phase,
-                  i->at.round, i->at.step, step_page->target, step_page->reason.text, integration);
+        arena_fmt(a, "%s|%lu|%u|%u|%d|%.200s|%s|%zu", i->id, i->generation,
+                  i->facts.shared.at.phase, i->facts.shared.at.round, i->facts.shared.at.step,
+                  step_page->target, step_page->reason.text, integration);
 
     /* Partitioned nodes can use the same round number in different runs. */
-    if (i->at.run > 0 && node_config(g)->nodes_n > 1 && node_lacking(g, CAN_OUTRANK).n == 0)
-        name = arena_fmt(a, STR_FMT "|%u", STR_ARG(name), i->at.run);
+    if (i->facts.shared.at.run > 0 && node_config(g)->nodes_n > 1 &&
+        node_lacking(g, CAN_OUTRANK).n == 0)
+        name = arena_fmt(a, STR_FMT "|%u", STR_ARG(name), i->facts.shared.at.run);
     sha256_hex(name.p, name.n, hex);
     memcpy(ret, hex, DEDUP_KEY_N);
     ret[DEDUP_KEY_N] = '\0';
@@ -194,7 +196,7 @@ static void page_key(const struct global *g, const struct incident *i,
 /* Returns whether a page with this key may have arrived, alone or in a digest. */
 static bool key_was_sent(const struct incident *i, const char *key)
 {
-    VEC_EACH (&i->messages, const struct message_fact, sent) {
+    VEC_EACH (&i->facts.messages, const struct message_fact, sent) {
         bool has_key = strcmp(sent->key, key) == 0;
 
         VEC_EACH (&i->digests, const struct digest_record, d)
@@ -223,7 +225,7 @@ static void make_page(struct global *g, struct incident *i, struct step_page *st
     else if (!step_page->own && !step_page->interrupted && pager_role(g, i) == PAGER_OTHER)
         at = max_i64(at, step_page->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS;
     p->incident = i;
-    p->at = i->at;
+    p->at = i->facts.shared.at;
     p->target = xstrdup(step_page->target);
     p->reason = step_page->reason;
     p->integration = integration;
@@ -270,7 +272,7 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
         struct step_page *step_page = step_page_of(p);
 
         if (step_page == NULL || !step_page_is_pending(step_page) ||
-            (!incident_acked(i) && !i->resolved && request_is_done(&i->facts, &p->reason)))
+            (!incident_acked(i) && !i->facts.resolved && request_is_done(&i->facts, &p->reason)))
             drop_page(g, p, "superseded", out);
         else if (p->outgoing.queue != NULL && !outbox_is_in_flight(&p->outgoing) &&
                  incident_is_low_urgency(g, i) &&
@@ -307,7 +309,7 @@ static void page_record_interrupted(struct global *g, struct incident *i,
 
 void pages_record_interrupted(struct global *g, struct incident *i, struct out *out)
 {
-    VEC_EACH (&i->step_pages, struct step_page, step_page)
+    VEC_EACH (&i->facts.step_pages, struct step_page, step_page)
         page_record_interrupted(g, i, step_page, out);
 }
 
@@ -321,7 +323,7 @@ void pages_leave_step(struct global *g, struct incident *i, const bool *carried,
         const struct step_page *step_page = step_page_of(p);
 
         if (step_page == NULL || !(step_page_outlasts_steps(&i->facts, step_page) ||
-                                   (carried != NULL && carried[step_page - i->step_pages.v])))
+                                   (carried != NULL && carried[step_page - i->facts.step_pages.v])))
             drop_page(g, p, "superseded", out);
     }
 }
@@ -335,7 +337,7 @@ void pages_before_fact(struct global *g, struct incident *i, const struct new_fa
         pages_leave_step(g, i, fact->kind == FACT_STEP ? fact->step.carried : NULL, out);
     else if (fact->kind == FACT_PAGE_ADVANCED || fact->kind == FACT_PAGE_CANCELED ||
              fact->kind == FACT_PAGE_FAILED)
-        step_page = step_page_find(&i->step_pages, fact->page.target, &fact->page.reason);
+        step_page = step_page_find(&i->facts.step_pages, fact->page.target, &fact->page.reason);
     if (step_page == NULL)
         return;
     if (fact->kind != FACT_PAGE_ADVANCED) {
@@ -359,11 +361,11 @@ static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
         return true;
     pages_record_interrupted(g, i, out);
     pages_drop_waiting(g, i,
-                       i->resolved         ? "resolved"
+                       i->facts.resolved   ? "resolved"
                        : incident_acked(i) ? "acked"
                                            : "suppressed",
                        out);
-    return i->at.step >= 0 && requests_wait(&i->facts);
+    return i->facts.shared.at.step >= 0 && requests_wait(&i->facts);
 }
 
 static bool is_too_urgent(const struct global *g, const struct incident *i, const char *target,
@@ -421,7 +423,7 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
     who = i->claim == CLAIM_HERE ? PAGER_SELF : pager_role(g, i);
     if (who == PAGER_NONE)
         return;
-    VEC_EACH (&i->step_pages, struct step_page, step_page) {
+    VEC_EACH (&i->facts.step_pages, struct step_page, step_page) {
         if (!has_pages(i, step_page) && page_is_owed(g, i, step_page))
             make_pages(g, i, step_page, who, out);
     }
@@ -484,7 +486,7 @@ void pages_on_config(const struct global *g, const struct global_config *old)
     struct changed_names changed = changed_names_between(old, node_config(g));
 
     for (struct incident *i = incident_first(g); i != NULL && changed.n > 0; i = incident_next(i)) {
-        VEC_EACH (&i->step_pages, struct step_page, step_page) {
+        VEC_EACH (&i->facts.step_pages, struct step_page, step_page) {
             if (step_page->accepted_by == 0 ||
                 !changed_names_affect(&changed, str_from(step_page->target)) ||
                 same_receiver(old, node_config(g), str_from(step_page->target)))
@@ -591,7 +593,7 @@ static void on_retrying(void *g, struct outbox_message *m, struct out *out)
 
     if (!attempt_may_have_arrived(&m->attempt))
         named_record_failure(g, p->incident, p->target, p->sent_wall_ms);
-    if (p->incident->resolved)
+    if (p->incident->facts.resolved)
         drop_page(g, p, "resolved", out);
     else if (incident_acked(p->incident) ||
              (m->attempt.tries == 1 && m->digest != DIGEST_GROUP_NONE))
@@ -694,7 +696,7 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
         m->duplicate_cause = SITE_SILENT_CAUSE;
     else if (m->duplicate_cause[0] == '\0')
         m->duplicate_cause = doubt_name(doubt_since(g, p->incident, p->incident->step_mono_ms));
-    m->attempt.repeats = p->incident->page_accepted;
+    m->attempt.repeats = p->incident->facts.shared.page_accepted;
     m->line_is_free = m->attempt.to->is_call &&
                       deliveries_latest_has_ended(&p->incident->facts, p->target, p->integration);
     m->digest = digest_group_of(g, p->incident, p->target, m->attempt.to);
@@ -720,7 +722,8 @@ static struct incident *unanswered_opener(const struct global *g, const struct p
     struct str id = outbox_series_opener(&p->outgoing), user = target_user(p->target);
     struct incident *i = id.n > 0 ? incident_get(g, id) : NULL;
 
-    if (i == NULL || i->resolved || (incident_acked(i) && !requests_await_user(&i->facts, user)) ||
+    if (i == NULL || i->facts.resolved ||
+        (incident_acked(i) && !requests_await_user(&i->facts, user)) ||
         incident_is_low_urgency(g, i) != incident_is_low_urgency(g, p->incident))
         return NULL;
     return answer_scope(g, i, (struct message_ref){.user = user}).outdated == NULL ? i : NULL;

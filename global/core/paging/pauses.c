@@ -24,7 +24,7 @@ static bool is_suppressed_only_here(const struct global *g, const struct inciden
             return false;
         if (!str_starts(report->s.suppressed, STR("inhibited:")) &&
             report->s.suppressed_until_wall_ms > 0 &&
-            report->s.suppressed_until_wall_ms <= i->step_wall_ms)
+            report->s.suppressed_until_wall_ms <= i->facts.shared.step_wall_ms)
             return true;
     }
     return unrelayed_firing_peer(g, i).n > 0;
@@ -50,8 +50,8 @@ static bool is_paused(const struct global *g, const struct incident *i)
         return true;
     if (!incident_acked(i))
         return false;
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && a->run >= i->at.run)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if (!a->revoked && a->run >= i->facts.shared.at.run)
             return false;
     }
     return !ack_coverage_is_complete(i);
@@ -64,9 +64,9 @@ void pauses_observe(const struct global *g, struct incident *i)
     int64_t now_ms = node_now(g).mono_ms, since_ms = i->suppressed_mono_ms;
 
     /* The suppressed alerts were only the last ones to resolve. */
-    if (i->resolved && i->resolved_mono_ms - since_ms < MS_PER_S)
+    if (i->facts.resolved && i->resolved_mono_ms - since_ms < MS_PER_S)
         i->suppressed_mono_ms = 0;
-    if (i->resolved || i->at.step < 0)
+    if (i->facts.resolved || i->facts.shared.at.step < 0)
         return;
     if (is_paused(g, i)) {
         if (since_ms == 0 && !is_suppressed_only_here(g, i) && !has_waiting_alert(i))

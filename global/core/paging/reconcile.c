@@ -61,7 +61,7 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
 {
     const struct decide_input *in = DECISION_INPUT(g, i, INPUT_WAKE_UP);
 
-    if (i->at.step >= 0)
+    if (i->facts.shared.at.step >= 0)
         due = max_i64(
             due, i->step_received_mono_ms + decide(in).next.delay_ms -
                      min_i64(decide_first_try_ms(in), i->step_received_mono_ms - i->step_mono_ms));
@@ -81,24 +81,25 @@ static bool has_duty_while_suppressed(const struct global *g, const struct incid
  * can therefore make the next step early or late by at most that delay, but cannot prevent it. */
 void incident_adopt_step(struct global *g, struct incident *i)
 {
-    const struct policy *p = phase_policy(g, i, i->at.phase);
-    size_t step = (size_t)max_i64(0, position_step(&i->at, p->steps[0].wait));
+    const struct policy *p = phase_policy(g, i, i->facts.shared.at.phase);
+    size_t step = (size_t)max_i64(0, position_step(&i->facts.shared.at, p->steps[0].wait));
     int64_t delay, wait = 0;
 
     incident_start_timers(g, i);
-    if (i->at.step < 0)
+    if (i->facts.shared.at.step < 0)
         return;
     /* Count the owning team's rounds too, because older releases do not report them. */
-    if (i->at.phase > 0)
+    if (i->facts.shared.at.phase > 0)
         facts_raise_rounds(&i->facts, i->team->policy->repeat);
     delay = decision_successor(g, i).delay_ms;
     /* The shorter delay of a step that reached no one ends if a later page does reach someone. */
     if (step < p->steps_n)
         delay = max_i64(delay, p->steps[step].delay_ms);
-    VEC_EACH (&i->step_pages, const struct step_page, page)
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page)
         wait =
             max_i64(wait, page->tried_after_ms > 1 ? min_i64(page->tried_after_ms, MS_PER_DAY) : 0);
-    i->step_mono_ms -= clamp_i64(node_now(g).wall_ms - i->step_wall_ms, 0, delay + wait);
+    i->step_mono_ms -=
+        clamp_i64(node_now(g).wall_ms - i->facts.shared.step_wall_ms, 0, delay + wait);
 }
 
 /* Sets the timer for the next check of the incident. The timer carries no decision.
@@ -121,8 +122,8 @@ void reconcile_schedule(struct global *g, struct incident *i)
     /* The incident is rescheduled when paging duty changes, but the paging node may lack its alerts
      * or be rolled back.
      */
-    if (who == PAGER_NONE && due != TIME_NEVER && i->at.step < 0 && !TAILQ_EMPTY(&i->holding) &&
-        !stream_connected(TAILQ_FIRST(&i->holding)->stream))
+    if (who == PAGER_NONE && due != TIME_NEVER && i->facts.shared.at.step < 0 &&
+        !TAILQ_EMPTY(&i->holding) && !stream_connected(TAILQ_FIRST(&i->holding)->stream))
         due = max_i64(due, node_now(g).mono_ms + TAKEOVER_MS);
     else if (who == PAGER_NONE)
         due =
@@ -232,7 +233,7 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         reconcile_schedule(g, i);
         return false;
     }
-    int64_t earliest_ms = i->at.step >= 0 ? incident_backlog_mono(g, i) : 0;
+    int64_t earliest_ms = i->facts.shared.at.step >= 0 ? incident_backlog_mono(g, i) : 0;
 
     if (!run_step_is_requested(&i->facts) && !cause_interrupts(ret->cause) &&
         pages_are_catching_up(g, i))
@@ -291,7 +292,7 @@ void reconciler_tick(struct global *g)
         return;
     node_modules(g)->reconciler->review_mono_ms = TIME_NEVER;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->review_later && !i->resolved)
+        if (i->review_later && !i->facts.resolved)
             incident_changed(g, i);
         i->review_later = false;
     }
@@ -341,7 +342,7 @@ void reconcile_facts(struct global *g, struct incident *i, unsigned rules, struc
 /* The paging node may run an older release, which learns of a request only through its marks. */
 static void announce_requests(struct global *g, struct incident *i, struct out *out)
 {
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         struct new_facts facts CLEARED_FACTS = {.n = 0};
 
         if (d->paged || d->announced || !request_waits(&i->facts, d))
@@ -358,8 +359,9 @@ static void announce_requests(struct global *g, struct incident *i, struct out *
  * step. The pages of added responders then use the position before the policy. */
 static void claim_for_responders(struct global *g, struct incident *i)
 {
-    if (i->at.step >= 0 || !requests_wait(&i->facts) || run_assignment(&i->facts) != NULL ||
-        incident_gate(g, i) == GATE_OPEN || pager_role(g, i) != PAGER_SELF)
+    if (i->facts.shared.at.step >= 0 || !requests_wait(&i->facts) ||
+        run_assignment(&i->facts) != NULL || incident_gate(g, i) == GATE_OPEN ||
+        pager_role(g, i) != PAGER_SELF)
         return;
     facts_begin_before_policy(&i->facts, node_now(g).wall_ms, incident_severity(g, i),
                               incident_unsuppressed_site_count(i));
@@ -405,15 +407,15 @@ static void update_terminal(struct global *g, struct incident *i, struct out *ou
     OUT_LOG(out, LOG_WARN, COMPONENT,
             "escalation policy ended without an acknowledgement; no further steps will be paged",
             KV("incident", incident_id(i)), KV("reason", i->terminal));
-    incident_add_entry_once(
-        g, i, out, "exhausted", STR_EMPTY, str_from(i->terminal),
-        arena_fmt(out_arena(out), "%u/%u/%u", i->at.run, i->at.phase, i->at.round));
+    incident_add_entry_once(g, i, out, "exhausted", STR_EMPTY, str_from(i->terminal),
+                            arena_fmt(out_arena(out), "%u/%u/%u", i->facts.shared.at.run,
+                                      i->facts.shared.at.phase, i->facts.shared.at.round));
 }
 
 /* A page without a receiver is not in the outbox, so nothing else notices when it is due. */
 static void watch_removed_receivers(struct global *g, struct incident *i)
 {
-    VEC_EACH (&i->step_pages, const struct step_page, page) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         if (step_page_is_pending(page) && page->due_mono_ms > node_now(g).mono_ms &&
             !target_has_trait(node_config(g), str_from(page->target), TARGET_EXISTS))
             review_at(g, i, page->due_mono_ms);
@@ -437,7 +439,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
     claim_for_responders(g, i);
     reconcile_facts(g, i, RULES_AFTER_CHANGE, out);
     record_deferral(g, i, out);
-    if (!i->resolved && i->at.step >= 0) {
+    if (!i->facts.resolved && i->facts.shared.at.step >= 0) {
         announce_requests(g, i, out);
         watch_removed_receivers(g, i);
         review_at(g, i, overdue_responders_review(g, i, out));

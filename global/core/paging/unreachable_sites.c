@@ -229,7 +229,8 @@ bool unreachable_needs_relay(const struct global *g, const struct incident *i)
     VEC_EACH (&i->firing_sites, const struct firing_site, first)
         reaches_none = reaches_none && !node_hears_site(g, str_from(first->site->name));
     /* While another node pages for the sites, only the actions of users are news to it. */
-    if (!incident_is_unreachable(g, i) && !(reaches_none && (i->acks.n > 0 || i->actions.n > 0)))
+    if (!incident_is_unreachable(g, i) &&
+        !(reaches_none && (i->facts.shared.acks.n > 0 || i->facts.actions.n > 0)))
         return false;
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;

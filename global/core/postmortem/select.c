@@ -85,9 +85,9 @@ static int select_by_period(const struct global *g, const struct http_params *pa
     }
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->opened_wall_ms >= r->until_wall_ms ||
-            (i->resolved && i->resolved_wall_ms < r->since_wall_ms))
+            (i->facts.resolved && i->resolved_wall_ms < r->since_wall_ms))
             continue;
-        if (is_in_teams(r->config, str_from(i->team_name), teams, teams_n) &&
+        if (is_in_teams(r->config, str_from(i->facts.shared.team_name), teams, teams_n) &&
             select_incident(s, i, err) < 0)
             return err->code;
     }
@@ -145,10 +145,10 @@ static void copy_incident(const struct global *g, struct postmortem *p, const st
 
     *to = (struct postmortem_incident){.id = arena_str(a, incident_id(i)),
                                        .title = arena_str(a, incident_full_title(i, scratch)),
-                                       .team = arena_str(a, str_from(i->team_name)),
+                                       .team = arena_str(a, str_from(i->facts.shared.team_name)),
                                        .opened_wall_ms = i->opened_wall_ms,
                                        .resolved_wall_ms =
-                                           i->resolved ? i->resolved_wall_ms : TIME_NEVER};
+                                           i->facts.resolved ? i->resolved_wall_ms : TIME_NEVER};
     VEC_EACH (&entries, const struct gathered_entry, e)
         copy_entry(p, to, &e->event);
     if (entries.left_out > 0)

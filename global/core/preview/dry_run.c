@@ -59,7 +59,7 @@ static struct dry_run_position position_of(const struct global *g, const struct 
 
 struct dry_run_position dry_run_position_of(const struct global *g, const struct incident *i)
 {
-    return position_of(g, i, &i->at);
+    return position_of(g, i, &i->facts.shared.at);
 }
 
 static const struct page *find_sent_page(const struct global *g, const struct ledger_row *row)
@@ -373,7 +373,7 @@ static void apply_user_input(struct global *g, void *arg, struct out *out)
 static bool act(struct dry_run *d, struct str incident_id, struct user_input in)
 {
     in.incident = incident_get(d->node, incident_id);
-    if (in.incident == NULL || in.incident->resolved)
+    if (in.incident == NULL || in.incident->facts.resolved)
         return false;
     tick(d, apply_user_input, &in);
     return true;

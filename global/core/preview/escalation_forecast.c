@@ -55,7 +55,7 @@ static struct forecast *forecast_new(const struct global *g, const struct incide
 
     memcpy(f, &(struct forecast){.g = g, .copy = *i, .arena = a}, sizeof(*f));
     facts_copy(&f->copy.facts, &i->facts);
-    VEC_EACH (&f->copy.step_pages, struct step_page, step_page) {
+    VEC_EACH (&f->copy.facts.step_pages, struct step_page, step_page) {
         if (!step_page_is_delayed(step_page) && step_page_is_untried(step_page) &&
             page_is_owed(g, i, step_page) &&
             (step_page->own || target_gets_digests(node_config(g), str_from(step_page->target)))) {
@@ -103,7 +103,8 @@ static void advance(struct forecast *f)
     if (acks_end > node_now(f->g).mono_ms)
         return;
     record(f, decide_facts(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP));
-    i->new_alerts.n += incident_has_ack(i); /* The remaining answers cover only other firings. */
+    i->facts.shared.new_alerts.n +=
+        incident_has_ack(i); /* The remaining answers cover only other firings. */
     wait_for_step(f, TIME_NEVER);
 }
 
@@ -114,7 +115,7 @@ static int64_t next_wall_ms(const struct forecast *f)
 
 static void add_step(struct json_writer *w, const struct forecast *f)
 {
-    const struct position *at = &f->copy.at;
+    const struct position *at = &f->copy.facts.shared.at;
     const struct team *team = phase_team(f->g, &f->copy, at->phase);
 
     json_open_object(w);
@@ -124,7 +125,7 @@ static void add_step(struct json_writer *w, const struct forecast *f)
     json_put_flag(w, "fallback", at->phase > 0);
     json_put_flag(w, "last_responder", at->to_acker);
     json_key_array(w, "pages");
-    VEC_EACH (&f->copy.step_pages, const struct step_page, step_page) {
+    VEC_EACH (&f->copy.facts.step_pages, const struct step_page, step_page) {
         const struct person *p;
         const struct receiver *to =
             target_receiver(node_config(f->g), str_from(step_page->target), &p);
@@ -135,8 +136,9 @@ static void add_step(struct json_writer *w, const struct forecast *f)
         json_open_object(w);
         if (p != NULL)
             json_put_str(w, "user", p->user.name);
-        JSON_PUT(w, KV("receiver", to->name),
-                 KV("after_ms", max_i64(0, step_page->due_wall_ms - f->copy.step_wall_ms)));
+        JSON_PUT(
+            w, KV("receiver", to->name),
+            KV("after_ms", max_i64(0, step_page->due_wall_ms - f->copy.facts.shared.step_wall_ms)));
         json_close_object(w);
     }
     json_close_array(w);
@@ -154,7 +156,7 @@ static void take_step(struct json_writer *w, struct forecast *f)
     i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
     i->relapse.is_set = false;
     add_step(w, f);
-    VEC_EACH (&i->step_pages, struct step_page, step_page)
+    VEC_EACH (&i->facts.step_pages, struct step_page, step_page)
         assume_delivered(f, step_page);
     i->terminal = unconst(run_end_text(decision_successor(f->g, i).end));
 }
@@ -177,7 +179,7 @@ static struct forecast_end add_steps(struct json_writer *w, struct forecast *f)
                 change.begins ? "support_hours_begin" : "support_hours_end", NULL, change.wall_ms};
         if (!f->next.exists)
             return (struct forecast_end){"ended", run_end_text(f->next.end), TIME_NEVER};
-        if (n > 0 && step_begins_repetition(f->g, &f->copy, &f->copy.at, &f->next.at))
+        if (n > 0 && step_begins_repetition(f->g, &f->copy, &f->copy.facts.shared.at, &f->next.at))
             return (struct forecast_end){"repeats", NULL, next_wall_ms(f)};
         if (n == STEPS_MAX)
             return (struct forecast_end){"limit", NULL, TIME_NEVER};
@@ -204,7 +206,7 @@ void escalation_forecast_put(struct json_writer *w, const struct global *g,
     struct forecast_end end;
     struct forecast *f;
 
-    if (i->resolved)
+    if (i->facts.resolved)
         return;
     f = forecast_new(g, i);
     json_key_object(w, "escalation");

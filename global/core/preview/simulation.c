@@ -68,9 +68,9 @@ static const char *why_repeats(const struct global *g, const struct incident *i,
                                const struct position *previous)
 {
     /* The first restart can differ from the steps before it, which ran outside support hours. */
-    if (i->at.run > previous->run)
+    if (i->facts.shared.at.run > previous->run)
         return previous->run > 0 ? "the escalation restarts whenever support hours begin" : NULL;
-    if (!step_begins_repetition(g, i, previous, &i->at))
+    if (!step_begins_repetition(g, i, previous, &i->facts.shared.at))
         return NULL;
     return "the root team's policy repeats until someone acknowledges";
 }
@@ -86,10 +86,10 @@ static void on_decision(const struct global *g, const struct ledger_row *row, vo
     i = incident_get(g, row->incident);
     if (node_now(g).wall_ms > r->wall_ms + r->repeats_ms)
         s->repeat_reason = why_repeats(g, i, &s->last_step);
-    s->last_step = i->at;
+    s->last_step = i->facts.shared.at;
     if (s->repeat_reason != NULL)
         s->result.end_wall_ms = node_now(g).wall_ms;
-    else if (i->empty_steps > 0)
+    else if (i->facts.shared.empty_steps > 0)
         add_entry(s, (struct simulation_entry){.wall_ms = node_now(g).wall_ms,
                                                .at = dry_run_position_of(g, i)});
 }

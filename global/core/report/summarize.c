@@ -30,7 +30,8 @@ static bool is_replicated(const struct incident *i)
 {
     if (i->system != NULL && system_alert_local(i->system))
         return false;
-    return i->at.step >= 0 || i->at.run > 0 || i->acks.n > 0 || i->forced || i->owner.n > 0 ||
+    return i->facts.shared.at.step >= 0 || i->facts.shared.at.run > 0 ||
+           i->facts.shared.acks.n > 0 || i->facts.shared.forced || i->facts.shared.owner.n > 0 ||
            i->known_as.n > 0 || system_alert_is_manual(i->system);
 }
 
@@ -167,7 +168,7 @@ static void set_urgency(const struct incident *i, struct incident_summary *s)
 
     for (size_t n = 0; n < s->pages_n; n++)
         low += (s->pages[n].flags & SUMMARY_PAGE_LOW_URGENCY) != 0;
-    s->low_urgency = low > 0 ? low == s->pages_n : i->low_urgency_step;
+    s->low_urgency = low > 0 ? low == s->pages_n : i->facts.shared.low_urgency_step;
     for (size_t n = 0; n < s->pages_n && s->low_urgency; n++)
         s->pages[n].flags |= SUMMARY_PAGE_LOW_URGENCY;
 }
@@ -190,7 +191,7 @@ static bool has_escalated(const struct incident *i, const struct gathered_entrie
             return true;
         first_step = text;
     }
-    return i->at.phase > 0;
+    return i->facts.shared.at.phase > 0;
 }
 
 static void keep_first_ack(struct incident_summary *s, struct str user, int64_t wall_ms)
@@ -213,7 +214,7 @@ static void set_acknowledged(const struct incident *i, const struct gathered_ent
     }
     if (s->acknowledged_wall_ms != 0)
         return;
-    VEC_EACH (&i->acks, const struct ack, k) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, k) {
         if (!standby_ack_was_ignored(i, k))
             keep_first_ack(s, str_from(k->user), k->at_wall_ms);
     }
@@ -278,13 +279,14 @@ bool incident_summarize(const struct global *g, const struct incident *i, struct
     if (!is_replicated(i))
         return false;
     timeline_gather(g, i, a, &all);
-    *ret = (struct incident_summary){.id = incident_id(i),
-                                     .team = str_from(i->team_name),
-                                     .title = str_from(i->title),
-                                     .opened_wall_ms = i->opened_wall_ms,
-                                     .resolved_wall_ms = i->resolved ? resolved_at(i, &all) : 0,
-                                     .escalated = has_escalated(i, &all),
-                                     .truncated = all.left_out > 0};
+    *ret =
+        (struct incident_summary){.id = incident_id(i),
+                                  .team = str_from(i->facts.shared.team_name),
+                                  .title = str_from(i->title),
+                                  .opened_wall_ms = i->opened_wall_ms,
+                                  .resolved_wall_ms = i->facts.resolved ? resolved_at(i, &all) : 0,
+                                  .escalated = has_escalated(i, &all),
+                                  .truncated = all.left_out > 0};
     set_acknowledged(i, &all, ret);
     add_pages(&all, a, ret);
     set_urgency(i, ret);

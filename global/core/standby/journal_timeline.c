@@ -144,7 +144,7 @@ static void add_report_pages(struct global *g, const struct site *site, struct s
     }
     if (last == NULL && report != NULL)
         last = report->incident;
-    if (last != NULL && last->resolved)
+    if (last != NULL && last->facts.resolved)
         add_notes_and_ack(g, last, d, out);
     d->report = NULL;
 }

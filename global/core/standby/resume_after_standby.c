@@ -66,7 +66,7 @@ static bool is_new_key(const struct standby_key *v, size_t n, const struct stand
 /* M9: a bystander must not tie its site's standby to the incident, or displace other alerts. */
 static bool is_involved(const struct incident *i, const struct report *report)
 {
-    return !report_is_bystander(report) || report->covered || i->forced;
+    return !report_is_bystander(report) || report->covered || i->facts.shared.forced;
 }
 
 /* Writes the fingerprints of the incident's alerts that are firing at the edge of stream `s`. The
@@ -130,8 +130,8 @@ static bool step_awaits_digest(const struct global *g, const struct incident *i)
 {
     bool awaits = false;
 
-    VEC_EACH (&i->step_pages, struct step_page, page) {
-        if (page->done && (!step_page_is_requested(page) || i->at.to_assignee))
+    VEC_EACH (&i->facts.step_pages, struct step_page, page) {
+        if (page->done && (!step_page_is_requested(page) || i->facts.shared.at.to_assignee))
             return false;
         awaits |= step_page_is_pending(page) && page->due_mono_ms <= node_now(g).mono_ms &&
                   page->reason.kind != REASON_REQUEST &&
@@ -161,9 +161,9 @@ static void write_hint_fields(const struct global *g, const struct incident *i,
     size_t n = 0;
 
     json_put_i64(w, "next_ms", standby_wait_ms(g, i));
-    json_put_i64(w, "ack_timeout_ms", phase_policy(g, i, i->at.phase)->ack_timeout_ms);
+    json_put_i64(w, "ack_timeout_ms", phase_policy(g, i, i->facts.shared.at.phase)->ack_timeout_ms);
     /* This node took the step, so it knows the step's age without using wall clocks. */
-    if (i->at.step >= 0 && i->claim == CLAIM_HERE)
+    if (i->facts.shared.at.step >= 0 && i->claim == CLAIM_HERE)
         json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
     for (const struct report *report = firing_index_first(i, site); report != NULL;
@@ -229,7 +229,7 @@ static const struct standby_report *cached_report(struct report_cache *c,
 
 static bool has_other_ack(const struct incident *i, const struct ack *a)
 {
-    VEC_EACH (&i->acks, const struct ack, other) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, other) {
         if (other != a && !other->revoked)
             return true;
     }
@@ -249,7 +249,7 @@ static void revoke_ended_ack(struct global *g, struct incident *i, const struct 
         a->snooze_ms > 0 ? STR("the snooze ended while the site was on standby")
                          : STR("the acknowledgement timed out while the site was on standby"),
         str_from(a->id));
-    if (!incident_has_ack(i) && i->at.step >= 0)
+    if (!incident_has_ack(i) && i->facts.shared.at.step >= 0)
         incident_restart_run(g, i, STR_EMPTY);
 }
 
@@ -281,7 +281,7 @@ static bool is_own_snooze(const struct incident *i, const struct standby_ack *a)
     /* Beside earlier snoozes, the same end does not show that the firings are the same. */
     if (!a->snoozed || a->only_extends)
         return a->snoozed;
-    VEC_EACH (&i->acks, const struct ack, other) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, other) {
         if (!other->revoked && other->snooze_ms > 0 &&
             llabs(standby_clamp_time(other->at_wall_ms) + other->snooze_ms - ends_ms) <= MS_PER_S)
             return false;
@@ -305,10 +305,11 @@ static const struct ack *add_standby_ack(struct global *g, struct incident *i,
         is_own_snooze(i, &d->r.ack) ? clamp_i64(d->r.ack.timeout_ms, 0, SNOOZE_MAX_MS) : 0;
     answer.only_extends = answer.snooze_ms > 0 && d->r.ack.only_extends;
     answer.bounded = answer.lists_episodes = true;
-    answer.gaps = i->ends.notified;
+    answer.gaps = i->facts.shared.ends.notified;
     /* M6: a run for new alerts continues if it has not included the answered firing. */
-    answer.run = i->at.run - (i->at.run > 0 && i->new_alerts.n > 0 && !incident_acked(i) &&
-                              (report->covered || named_awaits_page(g, i, report)));
+    answer.run = i->facts.shared.at.run - (i->facts.shared.at.run > 0 &&
+                                           i->facts.shared.new_alerts.n > 0 && !incident_acked(i) &&
+                                           (report->covered || named_awaits_page(g, i, report)));
     stream_cursors_add(&answer.firings.rows, str_from(d->r.ack.stream), &at);
     a = ack_record(g, i, &answer);
     if (a == NULL)
@@ -332,7 +333,7 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
 {
     const struct report *other;
 
-    if (!report->holds_open || i->ends.gaps > i->ends.notified)
+    if (!report->holds_open || i->facts.shared.ends.gaps > i->facts.shared.ends.notified)
         return false;
     TAILQ_FOREACH (other, &i->holding, holding_link) {
         if (!report_is_bystander(other) && !is_refired(d, other))
@@ -343,7 +344,7 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
                 &(struct incident_gap){.ended_by = ends_include(i, report) ? NULL : report,
                                        .to_mono_ms = report->firing.episode.from_mono_ms},
                 false);
-    return i->ends.gaps > i->ends.notified;
+    return i->facts.shared.ends.gaps > i->facts.shared.ends.notified;
 }
 
 /* The ack was given during the report's last episode, so it follows the gaps before that. */
@@ -357,7 +358,7 @@ static bool add_episode(struct incident *i, const struct ack *a, const struct re
 
     if (report->holds_open && stream_connected(report->stream) &&
         stream_is_fully_received(report->stream))
-        changed |= facts_answer_follows(&i->facts, a, i->ends.gaps);
+        changed |= facts_answer_follows(&i->facts, a, i->facts.shared.ends.gaps);
     return changed;
 }
 
@@ -595,7 +596,7 @@ void standby_apply_acks(struct global *g, struct site *site, struct out *out)
     if (site->standby == NULL)
         return;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (!i->resolved && i->system == NULL)
+        if (!i->facts.resolved && i->system == NULL)
             (void)acknowledge(g, i, out);
     }
 }
@@ -617,7 +618,7 @@ struct str standby_describe_open_incidents(const struct global *g, const struct 
     size_t n = 0;
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->resolved || i->system != NULL || !incident_has_site(i, str_from(site->name)))
+        if (i->facts.resolved || i->system != NULL || !incident_has_site(i, str_from(site->name)))
             continue;
         if (n++ < OPEN_LISTED_MAX)
             text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,

@@ -78,7 +78,7 @@ static void add_report(struct items *all, const struct report *report, struct ar
     const struct standby_report *d;
     const struct ack *ack;
 
-    if (report->incident == NULL || report->incident->resolved ||
+    if (report->incident == NULL || report->incident->facts.resolved ||
         !incident_has_ack(report->incident))
         return;
     d = standby_report_of(report);

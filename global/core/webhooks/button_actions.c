@@ -64,9 +64,9 @@ static unsigned epoch_when_sent(const struct button_token *t, const struct incid
  */
 static bool predates_uncounted_ack(const struct button_token *t, const struct incident *i)
 {
-    if (i->acks.n < INCIDENT_ACKS_MAX)
+    if (i->facts.shared.acks.n < INCIDENT_ACKS_MAX)
         return false;
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked && a->at_wall_ms >= t->sent_wall_ms + MS_PER_S)
             return true;
     }
@@ -100,7 +100,7 @@ static int64_t outlived_ack_wall_ms(const struct incident *i)
 {
     int64_t latest = 0;
 
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked)
             latest = max_i64(latest, a->outlived ? a->at_wall_ms : TIME_NEVER);
     }
@@ -113,11 +113,11 @@ static bool would_remember_escalation(const struct incident *i, const struct but
 {
     size_t n = 0;
 
-    if (i->actions.n < INCIDENT_ACTIONS_MAX)
+    if (i->facts.actions.n < INCIDENT_ACTIONS_MAX)
         return true;
-    while (n + 1 < i->actions.n && i->actions.v[n].n > 0)
+    while (n + 1 < i->facts.actions.n && i->facts.actions.v[n].n > 0)
         n++;
-    return i->actions.v[n].at_wall_ms < t->sent_wall_ms;
+    return i->facts.actions.v[n].at_wall_ms < t->sent_wall_ms;
 }
 
 static struct answer_scope scope_of(const struct global *g, const struct button_press *p,
@@ -148,7 +148,7 @@ static void add_snooze(struct global *g, struct incident *i, struct external_ack
                        struct out *out)
 {
     /* The order of snoozes matters, so make this one the newest even if the clocks disagree. */
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (!a->revoked && a->snooze_ms > 0 && a->at_wall_ms < INT64_MAX)
             ack.at_wall_ms = max_i64(ack.at_wall_ms, a->at_wall_ms + 1);
     }
@@ -223,7 +223,7 @@ static enum press_result apply_to(struct global *g, const struct button_press *p
 {
     if (!may_respond(g, p, i))
         return PRESS_DENIED;
-    if (p->action == BUTTON_ESCALATE ? i->resolved : !incident_accepts_answers(g, i))
+    if (p->action == BUTTON_ESCALATE ? i->facts.resolved : !incident_accepts_answers(g, i))
         return PRESS_RESOLVED;
     if (!button_token_is_current(g, &p->token, i) ||
         (p->action != BUTTON_ESCALATE && scope_of(g, p, i).outdated != NULL &&

@@ -55,7 +55,7 @@ static bool is_superseded(const struct incident *i, const struct sms_message *m)
 {
     const struct incident_action *request = actions_last_request(&i->facts);
 
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked && max_i64(a->at_wall_ms, a->message_wall_ms) >= m->sent_wall_ms)
             return true;
     }
@@ -69,7 +69,7 @@ static struct str obstacle(const struct incident *i, const struct sms_message *m
 {
     if (is_superseded(i, m))
         return STR(SMS_OUTDATED);
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->message_wall_ms == m->sent_wall_ms && str_eq_c(comment, a->comment))
             return STR(SMS_ALREADY_PROCESSED);
     }
@@ -154,7 +154,7 @@ static const char *reason_of_page(const struct incident *i, const struct message
 {
     const struct page *p;
 
-    VEC_EACH (&i->deliveries, const struct delivery, d) {
+    VEC_EACH (&i->facts.deliveries, const struct delivery, d) {
         if (d->page == xxh64(fact->key, strlen(fact->key), 0))
             return d->reason.text;
     }
@@ -162,7 +162,7 @@ static const char *reason_of_page(const struct incident *i, const struct message
         if (strcmp(p->dedup_key, fact->key) == 0)
             return p->reason.text;
     }
-    VEC_EACH (&i->step_pages, const struct step_page, step_page) {
+    VEC_EACH (&i->facts.step_pages, const struct step_page, step_page) {
         if (strcmp(step_page->target, fact->recipient) == 0)
             return step_page->reason.text;
     }
@@ -229,7 +229,7 @@ static void list_phones(struct sms_request *q, const struct receiver *r,
 static void list_messages(struct sms_request *q, const struct sms_phone *phone)
 {
     for (struct incident *i = incident_first(q->engine); i != NULL; i = incident_next(i)) {
-        VEC_EACH (&i->messages, const struct message_fact, fact) {
+        VEC_EACH (&i->facts.messages, const struct message_fact, fact) {
             struct sms_message m = {&incident_kind,     phone, incident_id(i),
                                     fact->sent_wall_ms, i,     fact};
 

@@ -60,7 +60,7 @@ static bool page_has_key(const struct sent_page *p, struct str key)
 
 static bool has_ack_for_event(const struct incident *i, const char *id)
 {
-    VEC_EACH (&i->acks, const struct ack, a) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (str_starts(str_from(a->id), STR("pd-")) &&
             str_ends(str_from(a->id), str_from(id + PAGERDUTY_ACK_PREFIX_N)))
             return true;
@@ -76,7 +76,7 @@ static void mark_notified(struct incident *i, struct str key, const struct pager
 {
     unsigned notice = event->action == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
 
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if (page_has_key(*p, key) && (*p)->last_sent < notice)
             facts_followup_sent(*p, notice);
     }
@@ -90,7 +90,7 @@ static int64_t last_escalation_request_wall_ms(const struct global *g, const str
     struct gathered_entries entries = {0};
     int64_t last = 0;
 
-    VEC_EACH (&i->actions, const struct incident_action, d) {
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (action_is(d, ACTION_ESCALATED) || action_is(d, ACTION_REASSIGNED))
             last = max_i64(last, d->at_wall_ms);
     }
@@ -105,7 +105,7 @@ static int64_t last_escalation_request_wall_ms(const struct global *g, const str
 
 static bool is_ack_already_ended(const struct incident *i, struct str key, int64_t ack_wall_ms)
 {
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if (page_has_key(*p, key) && ack_wall_ms < (*p)->triggered_wall_ms)
             return true;
     }
@@ -117,7 +117,7 @@ static bool is_ack_already_ended(const struct incident *i, struct str key, int64
 static void record_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
 {
     at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if (page_has_key(*p, key) && facts_service_triggered(*p, at_wall_ms))
             incident_changed(g, i);
     }
@@ -127,7 +127,7 @@ static void record_ack_end(struct global *g, struct incident *i, struct str key,
  * tocsin, so a repeat with the same key would not notify anyone. */
 static void stop_reusing_page(struct global *g, struct incident *i, struct str key)
 {
-    VEC_EACH (&i->paged, struct sent_page *, it) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, it) {
         struct sent_page *p = *it;
 
         if (!str_eq_c(key, p->key) || p->last_sent != NOTICE_PAGE || p->open_until_s == 0)
@@ -177,10 +177,10 @@ static enum pagerduty_result apply_ack(struct global *g, struct incident *i, str
  * sent to PagerDuty. */
 static void record_retriggered(const struct global *g, struct incident *i, struct str key)
 {
-    VEC_EACH (&i->paged, struct sent_page *, it) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, it) {
         struct sent_page *p = *it;
 
-        if (!str_eq_c(key, p->key) || sent_page_is_replaced(&i->paged, p))
+        if (!str_eq_c(key, p->key) || sent_page_is_replaced(&i->facts.paged, p))
             continue;
         facts_page_follows(p, p);
         service_page_resume(g, i, p, 1);
@@ -214,7 +214,7 @@ static bool has_page(const struct incident *i, struct str key)
 {
     const struct page *p;
 
-    VEC_EACH (&i->paged, struct sent_page *, it) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, it) {
         if (str_eq_c(key, (*it)->key))
             return true;
     }
@@ -229,7 +229,7 @@ static bool has_page(const struct incident *i, struct str key)
  * uses a prefix of the key as the ID of the page's timeline entry. */
 static bool has_standby_page(const struct incident *i, struct str key)
 {
-    return !i->resolved && timeline_has(i, str_sub(key, 0, STANDBY_PAGE_ID_N));
+    return !i->facts.resolved && timeline_has(i, str_sub(key, 0, STANDBY_PAGE_ID_N));
 }
 
 static struct incident *find_incident_by_page_key(const struct global *g, struct str key)

@@ -103,7 +103,7 @@ static struct str obstacle(const struct global *g, const struct phone_answer *a,
     struct arena *arena = out_arena(out);
     const char *who = "another user";
 
-    VEC_EACH (&i->acks, const struct ack, k)
+    VEC_EACH (&i->facts.shared.acks, const struct ack, k)
         who = k->revoked ? who : k->user;
     if (!incident_accepts_answers(g, i))
         return arena_fmt(arena, "%s is already resolved. No action is needed.", title_of(i, out));

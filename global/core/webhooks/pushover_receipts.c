@@ -85,7 +85,7 @@ static bool any_reads_receipts(const struct receivers *all)
 
 static bool awaits_ack(const struct incident *i, const char *target)
 {
-    return !i->resolved && (!incident_acked(i) || requests_await_target(&i->facts, target));
+    return !i->facts.resolved && (!incident_acked(i) || requests_await_target(&i->facts, target));
 }
 
 /* Returns NULL if the handle has no valid token. */
@@ -126,8 +126,8 @@ static bool watch(struct global *g, const struct incident *i, struct sent_page *
 static void scan(struct global *g, struct out *out)
 {
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
-        for (size_t n = 0; !i->resolved && n < i->paged.n; n++) {
-            struct sent_page *p = i->paged.v[n];
+        for (size_t n = 0; !i->facts.resolved && n < i->facts.paged.n; n++) {
+            struct sent_page *p = i->facts.paged.v[n];
 
             if (p->address == NULL || p->polled_n == p->page_count || !awaits_ack(i, p->target) ||
                 !sent_page_belongs_here(g, i, p) || !reads_receipts(sent_page_integration(g, p)))
@@ -161,7 +161,7 @@ static enum receipt_state state_of(const struct global *g, const struct receipt 
             continue;
         if (awaits_ack(i, r->target))
             return RECEIPT_WANTED;
-        if (i->resolved &&
+        if (i->facts.resolved &&
             node_now(g).mono_ms - i->resolved_mono_ms < node_config(g)->reopen_window_ms)
             ret = RECEIPT_IDLE;
     }

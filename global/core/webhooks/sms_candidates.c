@@ -85,7 +85,7 @@ struct str paged_as(const struct incident *i, const struct recipients *c)
     struct str name = STR_EMPTY;
     const struct page *page;
 
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         if (name.n == 0)
             name = recipient_name(str_from((*p)->target), c);
     }
@@ -130,8 +130,9 @@ static bool is_relieved(const struct global *g, const struct incident *i, const 
 {
     if (!incident_accepts_answers(g, i) || requests_await_user(&i->facts, user))
         return false;
-    if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
-        return !str_eq_c(user, i->owner.user);
+    if (i->facts.shared.owner.user[0] != '\0' &&
+        (p->owner < i->facts.shared.owner.n || str_eq_c(user, i->facts.shared.owner.user)))
+        return !str_eq_c(user, i->facts.shared.owner.user);
     return !decide_policy_includes(DECISION_INPUT(g, i, INPUT_POLICY), p->target);
 }
 
@@ -140,7 +141,7 @@ bool was_texted(const struct global *g, const struct incident *i, const struct r
 {
     const struct page *page;
 
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         const struct receiver *r = target_receiver(node_config(g), str_from((*p)->target), NULL);
 
         for (size_t n = 0; r != NULL && n < r->n; n++) {
@@ -189,7 +190,7 @@ static struct last_texts last_texts_of(const struct global *g, const struct inci
 static bool is_delivery_confirmed(const struct global *g, const struct incident *i,
                                   const struct recipients *c, struct arena *a)
 {
-    VEC_EACH (&i->deliveries, const struct delivery, d) {
+    VEC_EACH (&i->facts.deliveries, const struct delivery, d) {
         if (d->confirmed && !d->outdated &&
             integration_texts_number(g, d->target, d->integration, c, a))
             return true;
@@ -199,7 +200,7 @@ static bool is_delivery_confirmed(const struct global *g, const struct incident 
 
 static bool was_acked_by(const struct incident *i, struct str user)
 {
-    VEC_EACH (&i->acks, const struct ack, k) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, k) {
         if (!k->revoked && str_eq_c(user, k->user))
             return true;
     }
@@ -253,7 +254,7 @@ bool is_reply_ambiguous(const struct global *g, const struct incident *meant, ui
         if (i == meant || user.n == 0 ||
             (incident_accepts_answers(g, i) && !incident_acked(i) &&
              digest_records_find(&i->digests, digest) != NULL) ||
-            (i->resolved && i->resolved_wall_ms < resolved_from_ms))
+            (i->facts.resolved && i->resolved_wall_ms < resolved_from_ms))
             continue;
         other = last_texts_of(g, i, c, a);
         if (other.notice_ms >= page_ms || other.notice_ms > recent_ms ||
@@ -290,7 +291,7 @@ size_t find_digest_by_code(const struct global *g, const struct recipients *c, u
             if (digest_code(r->id) != code || r->id == *ret_id || !is_texted_digest(g, r, c, a))
                 continue;
             /* Newer incidents come first, so an old digest does not make the code ambiguous. */
-            if (*ret_id != 0 && i->resolved)
+            if (*ret_id != 0 && i->facts.resolved)
                 continue;
             if (*ret_id != 0)
                 return 2;
@@ -306,7 +307,7 @@ static uint64_t texts_sent(const struct global *g, const struct incident *i,
 {
     uint64_t n = 0;
 
-    VEC_EACH (&i->paged, struct sent_page *, p) {
+    VEC_EACH (&i->facts.paged, struct sent_page *, p) {
         const struct receiver_integration *to = sent_page_integration(g, *p);
 
         if (to != NULL && integration_sends_sms(to) &&

@@ -195,7 +195,7 @@ static struct incident *find_ack_by_sid(const struct global *g, struct str sid,
                                         const struct ack **ret)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        VEC_EACH (&i->acks, const struct ack, a) {
+        VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
             if (a->comment != NULL && str_contains(str_from(a->comment), sid)) {
                 *ret = a;
                 return i;

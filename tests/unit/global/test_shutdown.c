@@ -45,12 +45,12 @@ static void waiting_for_a_response_times_out(void **state)
     page_and_stop(&w);
     advance(&w, SHUTDOWN_DRAIN_MS - 1);
     assert_false(has_released_duty(&w));
-    assert_false(newest(&w)->step_pages.v[0].maybe_sent);
+    assert_false(newest(&w)->facts.step_pages.v[0].maybe_sent);
     w.now.mono_ms += 3; /* The timer fires late. */
     w.manual_commit = true;
     tick(&w);
     /* The next node will flag this page as a possible duplicate. */
-    assert_true(newest(&w)->step_pages.v[0].maybe_sent);
+    assert_true(newest(&w)->facts.step_pages.v[0].maybe_sent);
     advance(&w, 100);
     /* The node keeps paging duty until the next node can learn of the unconfirmed page. */
     assert_false(has_released_duty(&w));

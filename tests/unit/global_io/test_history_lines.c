@@ -173,7 +173,7 @@ static void mute_line_includes_the_cause(void **state)
 static void incident_line_includes_title_and_team(void **state)
 {
     char team[] = "storage \\", title[] = "DiskFull \"db1\",";
-    struct incident i = {.team_name = team, .title = title};
+    struct incident i = {.facts.shared.team_name = team, .title = title};
     struct row_op rows[] = {{.kind = GLOBAL_ROW_INCIDENT, .key = STR(INCIDENT)},
                             {.kind = GLOBAL_ROW_TIMELINE, .key = STR(INCIDENT " 1")}};
     struct engine_output o = {.rows = rows, .rows_n = ARRAY_SIZE(rows)};

@@ -123,7 +123,7 @@ bool answers_leave_no_run(const struct shared_incident *facts, bool had_stopped)
 
 static void end_answer(const struct decide_input *in, const struct ack *a, struct new_facts *ret)
 {
-    add_indexed(ret, FACT_ANSWER_ENDED, (size_t)(a - in->facts->acks.v));
+    add_indexed(ret, FACT_ANSWER_ENDED, (size_t)(a - in->facts->shared.acks.v));
 }
 
 /* The pages that an answer has stopped do not resume. */
@@ -139,7 +139,7 @@ static void cancel_stopped_pages(const struct decide_input *in, struct new_facts
  */
 static bool is_running_snooze(const struct decide_input *in, const struct ack *a, uint64_t ending)
 {
-    const struct ack_list *l = &in->facts->acks;
+    const struct ack_list *l = &in->facts->shared.acks;
 
     return ack_list_snooze_of(l, ending | ack_bit(l, a)) == a &&
            ack_snooze_end_mono(a) > in->now_ms;
@@ -149,8 +149,8 @@ static bool is_running_snooze(const struct decide_input *in, const struct ack *a
  * If `are_outlived` is set, that page is due for every firing that is not snoozed. */
 static uint64_t lasting_answers(const struct decide_input *in, bool are_outlived)
 {
-    const struct ack_list *l = &in->facts->acks;
-    int64_t timeout_ms = in->policies[in->facts->at.phase].ack_timeout_ms;
+    const struct ack_list *l = &in->facts->shared.acks;
+    int64_t timeout_ms = in->policies[in->facts->shared.at.phase].ack_timeout_ms;
     uint64_t ending = 0, lasting = 0;
 
     if (!ack_list_covers_unsuppressed(l))
@@ -177,12 +177,12 @@ static bool end_other_answers(const struct decide_input *in, uint64_t lasting,
     bool stays_ended = false;
 
     cancel_stopped_pages(in, ret);
-    VEC_EACH (&in->facts->acks, const struct ack, a) {
+    VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
         if (a->revoked)
             continue;
-        if ((lasting & ack_bit(&in->facts->acks, a)) == 0)
+        if ((lasting & ack_bit(&in->facts->shared.acks, a)) == 0)
             end_answer(in, a, ret);
-        else if (a->run >= in->facts->at.run)
+        else if (a->run >= in->facts->shared.at.run)
             stays_ended = true;
     }
     return stays_ended;
@@ -195,7 +195,7 @@ void rule_missed_answer(const struct decide_input *in, struct new_facts *ret)
 
     if (d == NULL || d->answered || !in->requests_are_ordered)
         return;
-    VEC_EACH (&in->facts->acks, const struct ack, a) {
+    VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
         if (a->revoked || !request_missed_answer(d, a))
             continue;
         if (actions_step_override(in->facts) == d)
@@ -208,7 +208,7 @@ void rule_missed_answer(const struct decide_input *in, struct new_facts *ret)
 /* R6: an answer ends when its user is removed. */
 void rule_removed_user(const struct decide_input *in, struct new_facts *ret)
 {
-    VEC_EACH (&in->facts->acks, const struct ack, a) {
+    VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
         if (ret->n == 0 && !in->facts->resolved && !a->revoked && a->by_user &&
             !user_is(in, str_from(a->user), USER_HAS_ACCESS))
             end_answer(in, a, ret);
@@ -218,20 +218,20 @@ void rule_removed_user(const struct decide_input *in, struct new_facts *ret)
 /* M3, M4: outlived answers begin a run, unless one is still paging for other firings. */
 static bool outlived_answers_begin_run(const struct decide_input *in)
 {
-    const struct position *at = &in->facts->at;
+    const struct position *at = &in->facts->shared.at;
 
     if (is_answered(in) || (at->to_acker && !at->to_assignee))
         return true;
     if (!in->run_has_finished)
         return false;
-    if (ack_list_covers_unsuppressed(&in->facts->acks))
+    if (ack_list_covers_unsuppressed(&in->facts->shared.acks))
         return true;
     return in->step_began_ms < in->firings.reopened_ms && answers_precede_end(&in->facts->shared);
 }
 
 void rule_end_outlived_answers(const struct decide_input *in, struct new_facts *ret)
 {
-    if (in->facts->acks.n == 0 || decide(in).answers_outlived_ms > in->now_ms)
+    if (in->facts->shared.acks.n == 0 || decide(in).answers_outlived_ms > in->now_ms)
         return;
     (void)end_other_answers(in, lasting_answers(in, true), ret);
     if (outlived_answers_begin_run(in))
@@ -240,7 +240,7 @@ void rule_end_outlived_answers(const struct decide_input *in, struct new_facts *
 
 void rule_end_expired_answers(const struct decide_input *in, struct new_facts *ret)
 {
-    if (in->facts->acks.n == 0 || decide(in).answers_expire_ms > in->now_ms)
+    if (in->facts->shared.acks.n == 0 || decide(in).answers_expire_ms > in->now_ms)
         return;
     /* Leave the run that a lasting answer has ended, or the firings would wait like new ones. */
     if (end_other_answers(in, lasting_answers(in, false), ret))

@@ -6,7 +6,7 @@ static struct run_state run_state_of(const struct decide_input *in, const char *
                               .step = outcome_of(in),
                               .firings = in->firings,
                               .request = request_of(in),
-                              .policy = in->policies[in->facts->at.phase],
+                              .policy = in->policies[in->facts->shared.at.phase],
                               .holder = holder_of(in, skip),
                               .urgency = in->urgency,
                               .reopen_window_ms = in->reopen_window_ms,
@@ -22,8 +22,8 @@ static enum run_pause pause_at_unreachable_sites(const struct decide_input *in,
 
     if (in->sites.hold)
         return PAUSED_BY_RULE;
-    if (!in->sites.were_heard && f->last_silent_round && f->at.step >= 0 &&
-        next->run == f->at.run && next->round != f->at.round)
+    if (!in->sites.were_heard && f->shared.last_silent_round && f->shared.at.step >= 0 &&
+        next->run == f->shared.at.run && next->round != f->shared.at.round)
         return PAUSED_AFTER_ROOT_ROUND;
     return NOT_PAUSED;
 }
@@ -42,12 +42,12 @@ struct decision decide(const struct decide_input *in)
 {
     const struct incident_facts *f = in->facts;
     struct run_state run = run_state_of(in, restarting_user(f));
-    bool is_spaced =
-        f->new_alerts.rounds > 0 && (f->new_alerts.n > 0 || in->firings.unnamed_since_ms != 0);
+    bool is_spaced = f->shared.new_alerts.rounds > 0 &&
+                     (f->shared.new_alerts.n > 0 || in->firings.unnamed_since_ms != 0);
     struct decision d;
 
-    run.severity_rose =
-        is_spaced && in->lookups->severity(in->of, f->severity_paged) > f->severity_paged;
+    run.severity_rose = is_spaced && in->lookups->severity(in->of, f->shared.severity_paged) >
+                                         f->shared.severity_paged;
     run.step.was_reported_resolved = step_is_misinformed(in) && in->lookups->is_confirmed(in->of);
     d = rule_next(&run);
     d.next = follow_escalation(in, &run.request, d.next);
@@ -110,7 +110,7 @@ struct new_facts decide_facts(const struct decide_input *in, unsigned rules)
     struct new_facts ret = {.n = 0};
 
     /* M4: a run sends nothing during a gap. Before the first step, no extra page is needed. */
-    if (in->facts->resolved || in->facts->at.step < 0)
+    if (in->facts->resolved || in->facts->shared.at.step < 0)
         rules &= ~(RULES_THAT_PAGE | RULE_BIT(RULE_REMINDERS));
     for (enum decide_rule rule = 0; rule < RULE_STEP && ret.n == 0; rule++) {
         ret.rule = rule;

@@ -21,7 +21,7 @@ static bool was_paged_first(const struct decide_input *in, struct str user)
 {
     struct contacts assignees CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
-    if (in->facts->at.to_assignee) {
+    if (in->facts->shared.at.to_assignee) {
         add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &assignees);
         return contacts_have_user(&assignees, user);
     }
@@ -78,7 +78,7 @@ struct position decide_escalation(const struct decide_input *in, struct position
 {
     struct position at = next;
 
-    if (in->facts->at.to_acker && next.run == in->facts->at.run)
+    if (in->facts->shared.at.to_acker && next.run == in->facts->shared.at.run)
         at.step = step_after_first_person(in);
     else if (pages_someone_else(in, &next, user))
         return next;
@@ -95,7 +95,7 @@ void skip_recipients(const struct decide_input *in, const struct position *at,
 
     add_steps_up_to(in, at, &all);
     VEC_EACH (&all, const struct contact, c) {
-        if (c->user.n > 0 && (in->facts->at.to_acker || has_escalated(in->facts, c->user)))
+        if (c->user.n > 0 && (in->facts->shared.at.to_acker || has_escalated(in->facts, c->user)))
             add_fact(ret, FACT_PAGE_SKIPPED)->page.target =
                 arena_str(new_facts_arena(ret), c->target);
     }
@@ -104,7 +104,8 @@ void skip_recipients(const struct decide_input *in, const struct position *at,
 bool has_escalated(const struct incident_facts *f, struct str user)
 {
     VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (action_is(d, ACTION_ESCALATED) && d->at.run == f->at.run && str_eq_c(user, d->by))
+        if (action_is(d, ACTION_ESCALATED) && d->at.run == f->shared.at.run &&
+            str_eq_c(user, d->by))
             return user.n > 0;
     }
     return false;

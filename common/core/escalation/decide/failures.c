@@ -121,7 +121,7 @@ static bool still_matters(const struct decide_input *in, const struct delivery *
 {
     if (d->reason.kind == REASON_REQUEST)
         return request_of_page(in->facts, &d->reason) != NULL;
-    return !is_answered(in) && d->run == in->facts->at.run;
+    return !is_answered(in) && d->run == in->facts->shared.at.run;
 }
 
 static void react(const struct decide_input *in, const struct delivery *d, struct new_facts *ret)

@@ -37,7 +37,7 @@ bool step_is_misinformed(const struct decide_input *in)
             continue;
         VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
             if ((page->done || page->maybe_sent) && strcmp(page->target, (*p)->target) == 0 &&
-                (in->facts->at.to_assignee || !step_page_is_requested(page)))
+                (in->facts->shared.at.to_assignee || !step_page_is_requested(page)))
                 return true;
         }
     }
@@ -46,7 +46,7 @@ bool step_is_misinformed(const struct decide_input *in)
 
 bool decide_owes_reopening(const struct decide_input *in)
 {
-    return !in->facts->resolved && in->facts->at.step >= 0 && !is_answered(in) &&
+    return !in->facts->resolved && in->facts->shared.at.step >= 0 && !is_answered(in) &&
            (run_has_lost_firings(&in->facts->shared) || step_is_misinformed(in));
 }
 
@@ -64,7 +64,7 @@ static bool has_pending_page(const struct incident_facts *f, const char *target)
 /* A notification during the `wait` step would reopen the alert at a service that wakes people. */
 static bool is_waiting(const struct decide_input *in)
 {
-    const struct position *at = &in->facts->at;
+    const struct position *at = &in->facts->shared.at;
 
     return in->policies[0].waits && at->phase == 0 && position_step(at, true) == 0 &&
            !at->to_acker && in->facts->notified.n == 0;
@@ -99,7 +99,7 @@ static bool must_learn_of(const struct decide_input *in, const struct sent_page 
 /* Returns whether the incident has a new owner that does not include the recipient. */
 static bool was_relieved(const struct decide_input *in, const struct sent_page *p)
 {
-    const struct incident_owner *owner = &in->facts->owner;
+    const struct incident_owner *owner = &in->facts->shared.owner;
     struct contacts team CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
     struct str target = str_from(p->target);
 
@@ -118,7 +118,7 @@ static int64_t resolved_notice_ms(const struct decide_input *in, const struct se
     bool flapping = in->resolve.is_flapping || sent_pages_have_reopened(&in->facts->paged);
     int64_t ms = in->resolve.at_ms - (flapping ? in->resolve.backlog_ms : 0);
 
-    if (in->facts->forced)
+    if (in->facts->shared.forced)
         return ms;
     ms += reopen_resolved_delay_ms(flapping || !sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED),
                                    in->reopen_window_ms);
@@ -130,7 +130,7 @@ struct followup decide_followup(const struct decide_input *in, const struct sent
 {
     const struct followup none = {NOTICE_PAGE, 0};
     const struct incident_facts *f = in->facts;
-    const struct ack *a = is_answered(in) ? ack_list_last(&f->acks) : NULL;
+    const struct ack *a = is_answered(in) ? ack_list_last(&f->shared.acks) : NULL;
     bool is_in_service = p->key[0] != '\0';
 
     /* Recipients other than services get the resolved notification even after a reassignment. */

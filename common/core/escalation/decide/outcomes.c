@@ -148,7 +148,7 @@ static bool round_is_still_reached(const struct decide_input *in)
  * a mailbox, cannot wake anyone. */
 static bool woke_no_one(const struct decide_input *in)
 {
-    const struct position *at = &in->facts->at;
+    const struct position *at = &in->facts->shared.at;
     struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
     bool any = false;
 
@@ -172,16 +172,16 @@ static bool is_abandoned(const struct decide_input *in)
 {
     const struct incident_facts *f = in->facts;
 
-    if (!f->at.to_acker || f->at.to_assignee)
+    if (!f->shared.at.to_acker || f->shared.at.to_assignee)
         return false;
     /* The answer ended just as this run began. */
-    if (f->at.run > 0 && f->acks.n > 0 && !answers_exist(&f->shared))
+    if (f->shared.at.run > 0 && f->shared.acks.n > 0 && !answers_exist(&f->shared))
         return true;
     VEC_EACH (&f->step_pages, const struct step_page, page) {
         if (!step_page_is_requested(page) && user_may_go_first(in, target_user(page->target)))
             return false;
     }
-    return f->acks.n > 0 ? !is_answered(in) : !in->has_assignee;
+    return f->shared.acks.n > 0 ? !is_answered(in) : !in->has_assignee;
 }
 
 /* A user who has escalated knows of the incident, even if that has canceled their pages. */
@@ -191,7 +191,7 @@ static bool step_reached_no_one(const struct decide_input *in, int step)
     struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
     bool was_taken = false;
 
-    add_step(in, f->at.phase, step, &all);
+    add_step(in, f->shared.at.phase, step, &all);
     VEC_EACH (&all, const struct contact, c) {
         if (deliveries_target_reached(f, c->target) || target_awaits_page(f, c->target) ||
             has_escalated(f, c->user))
@@ -203,7 +203,7 @@ static bool step_reached_no_one(const struct decide_input *in, int step)
 
 static uint64_t unreached_steps(const struct decide_input *in)
 {
-    const struct decide_policy *p = &in->policies[in->facts->at.phase];
+    const struct decide_policy *p = &in->policies[in->facts->shared.at.phase];
     uint64_t steps = 0;
 
     for (int step = 0; p->stops && step < p->steps_n; step++)
@@ -216,9 +216,9 @@ struct decide_outcome outcome_of(const struct decide_input *in)
     const struct incident_facts *f = in->facts;
     struct decide_outcome ret = {.began_ms = in->step_began_ms};
 
-    if (f->at.step < 0)
+    if (f->shared.at.step < 0)
         return ret;
-    ret.first_try_ms = first_try_ms(in, f->at.to_assignee, 0);
+    ret.first_try_ms = first_try_ms(in, f->shared.at.to_assignee, 0);
     ret.failed = step_has_failed(in);
     ret.woke_no_one = woke_no_one(in);
     ret.is_abandoned = is_abandoned(in);
@@ -226,11 +226,11 @@ struct decide_outcome outcome_of(const struct decide_input *in)
     VEC_EACH (&f->step_pages, const struct step_page, page)
         ret.has_pages_left |= step_page_is_pending(page) && !step_page_is_requested(page);
     /* An outdated delivery counts until the step fails, so that its replacement can arrive. */
-    if (in->policies[f->at.phase].stops)
-        ret.round_reached = f->empty_steps > 0 || ret.failed ? round_is_still_reached(in)
-                                                             : deliveries_round_reached(f);
+    if (in->policies[f->shared.at.phase].stops)
+        ret.round_reached = f->shared.empty_steps > 0 || ret.failed ? round_is_still_reached(in)
+                                                                    : deliveries_round_reached(f);
     /* M4: failed retries do not undo the pages that arrived before them. */
-    ret.round_reached |= f->at.is_retry && deliveries_run_reached(f);
+    ret.round_reached |= f->shared.at.is_retry && deliveries_run_reached(f);
     ret.unreached_steps = unreached_steps(in);
     ret.run_reached = in->urgency.is_low && deliveries_run_reached(f);
     return ret;

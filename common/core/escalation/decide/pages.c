@@ -6,7 +6,7 @@
 /* R7: the pages of an open request are owed even if the policy may not page. */
 bool decide_owes_page(const struct incident_facts *f, const struct reason *reason, bool is_held)
 {
-    if (f->resolved || f->at.step < 0)
+    if (f->resolved || f->shared.at.step < 0)
         return false;
     if (is_held || answers_stop_run(&f->shared) || restart_is_pending(&f->shared))
         return request_of_page(f, reason) != NULL;
@@ -28,21 +28,22 @@ static struct reason reason_for(const struct decide_input *in, const struct next
                                              [CAUSE_UNTRIED] = REASON_STEP,
                                              [CAUSE_RESUMED] = REASON_SUPPRESSION_ENDED};
     const struct incident_facts *f = in->facts;
-    bool is_later_run = f->at.step < 0 && f->at.run > 0;
+    bool is_later_run = f->shared.at.step < 0 && f->shared.at.run > 0;
 
     if (next->cause == CAUSE_FIRED_AGAIN && !decide_step_was_running(in, in->now_ms))
         return reason_of(REASON_REOPENED);
     if (kinds[next->cause] != REASON_UNKNOWN)
         return reason_of(kinds[next->cause]);
     if (next->cause == CAUSE_UNCOVERED_FIRING)
-        return reason_with_number(REASON_NEW_ALERTS, f->new_alerts.rounds + 1);
+        return reason_with_number(REASON_NEW_ALERTS, f->shared.new_alerts.rounds + 1);
     if (next->at.is_escalated)
         return reason_of(REASON_STEP);
     /* The step after the acknowledger's page has the same reason. */
-    if (f->at.to_acker && f->new_alerts.rounds > 0 &&
-        (!f->at.to_assignee || answers_exist(&f->shared)))
-        return reason_with_number(REASON_NEW_ALERTS, f->new_alerts.rounds);
-    if (follows_team_change(f, &next->at) || (is_later_run && f->owner.run == f->at.run))
+    if (f->shared.at.to_acker && f->shared.new_alerts.rounds > 0 &&
+        (!f->shared.at.to_assignee || answers_exist(&f->shared)))
+        return reason_with_number(REASON_NEW_ALERTS, f->shared.new_alerts.rounds);
+    if (follows_team_change(f, &next->at) ||
+        (is_later_run && f->shared.owner.run == f->shared.at.run))
         return reason_of(REASON_OWNER);
     return reason_of(is_later_run ? REASON_REOPENED : REASON_STEP);
 }
@@ -81,13 +82,13 @@ static struct step_fact step_for(const struct decide_input *in, const struct nex
 {
     const struct incident_facts *f = in->facts;
     const struct decide_policy *p = &in->policies[next->at.phase];
-    bool begins_round =
-        f->at.step < 0 || next->at.phase != f->at.phase || next->at.round != f->at.round;
+    bool begins_round = f->shared.at.step < 0 || next->at.phase != f->shared.at.phase ||
+                        next->at.round != f->shared.at.round;
     struct step_fact ret = {
         .at = next->at,
         .is_low_urgency = in->urgency.is_low,
         .is_last_silent_round = in->sites.are_unreachable && p->is_root && !next->at.to_acker &&
-                                (begins_round || f->last_silent_round),
+                                (begins_round || f->shared.last_silent_round),
         .is_spaced = next->cause == CAUSE_UNNAMED_FIRING || next->cause == CAUSE_UNCOVERED_FIRING};
 
     ret.at.first_paging_step = 1 + p->waits;
@@ -153,15 +154,15 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
     if (step.at.to_assignee && request_pages_assignee(f, next->cause))
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))
-        step.empty_steps = f->empty_steps + 1;
-    if (step.at.run == f->at.run && next->cause != CAUSE_ANSWER_ENDED &&
+        step.empty_steps = f->shared.empty_steps + 1;
+    if (step.at.run == f->shared.at.run && next->cause != CAUSE_ANSWER_ENDED &&
         !cause_interrupts(next->cause))
         step.carried = carried_pages(in, &all, &ret);
     finish_step(in, next->cause, &ret);
     add_fact(&ret, FACT_STEP)->step = step;
     if (step.at.is_escalated)
         skip_recipients(in, &step.at, &ret);
-    add_extent(&ret, in->lookups->severity(in->of, f->severity_paged), in->sites.affected);
+    add_extent(&ret, in->lookups->severity(in->of, f->shared.severity_paged), in->sites.affected);
     VEC_EACH (&all, const struct contact, c) {
         struct page_fact *page = add_contact(&ret, c, &reason);
 
@@ -190,7 +191,8 @@ static bool is_under_way(const struct decide_input *in, const struct contact *c)
 /* M2: the run keeps its place. The number in the reason gives these pages their own keys. */
 void rule_unnamed_firings(const struct decide_input *in, struct new_facts *ret)
 {
-    const struct reason reason = reason_with_number(REASON_STEP, in->facts->new_alerts.rounds + 1);
+    const struct reason reason =
+        reason_with_number(REASON_STEP, in->facts->shared.new_alerts.rounds + 1);
     struct contacts all CLEARED_CONTACTS = no_contacts(in);
 
     if (decide(in).unnamed_page_ms > in->now_ms)
@@ -213,7 +215,7 @@ static void page_again(const struct decide_input *in, struct reason again, struc
 {
     const struct reason reason = reason_of(again.kind);
     struct contacts all CLEARED_CONTACTS = no_contacts(in);
-    struct position at = in->facts->at;
+    struct position at = in->facts->shared.at;
 
     if (run_assignment(in->facts) != NULL && in->has_assignee)
         at.to_acker = at.to_assignee = true;
@@ -236,8 +238,8 @@ void rule_severity(const struct decide_input *in, struct new_facts *ret)
 
     if (is_answered(in) || is_interrupted(in))
         return;
-    severity = in->lookups->severity(in->of, in->facts->severity_paged);
-    if (severity == in->facts->severity_paged)
+    severity = in->lookups->severity(in->of, in->facts->shared.severity_paged);
+    if (severity == in->facts->shared.severity_paged)
         return;
     add_extent(ret, severity, 0);
     page_again(in, reason_with_detail(REASON_SEVERITY, in->lookups->severity_name(severity)), ret);
@@ -249,7 +251,8 @@ void rule_threshold(const struct decide_input *in, struct new_facts *ret)
     bool has_crossed = false;
 
     for (size_t n = 0; n < s->thresholds_n; n++)
-        has_crossed |= s->thresholds[n] > in->facts->sites_paged && s->affected >= s->thresholds[n];
+        has_crossed |=
+            s->thresholds[n] > in->facts->shared.sites_paged && s->affected >= s->thresholds[n];
     if (!has_crossed || is_answered(in) || is_interrupted(in))
         return;
     add_extent(ret, 0, s->affected);

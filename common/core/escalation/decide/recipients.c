@@ -78,7 +78,7 @@ void add_steps_up_to(const struct decide_input *in, const struct position *at, s
 
 void add_policies(const struct decide_input *in, struct contacts *ret)
 {
-    for (unsigned phase = 0; phase <= in->facts->at.phase; phase++)
+    for (unsigned phase = 0; phase <= in->facts->shared.at.phase; phase++)
         add_steps(in, phase, POLICY_STEPS_MAX, ret);
 }
 
@@ -89,7 +89,7 @@ int step_index(const struct decide_input *in, const struct position *at)
 
 struct str last_acker(const struct decide_input *in)
 {
-    const struct ack *a = ack_list_last(&in->facts->acks);
+    const struct ack *a = ack_list_last(&in->facts->shared.acks);
 
     return a != NULL && user_is(in, str_from(a->user), USER_EXISTS) ? str_from(a->user) : STR_EMPTY;
 }
@@ -120,7 +120,7 @@ struct contacts decide_recipients(const struct decide_input *in, const struct po
 {
     struct contacts ret = no_contacts(in);
 
-    ret.skip_parent &= at->run <= in->facts->at.run;
+    ret.skip_parent &= at->run <= in->facts->shared.at.run;
     add_position(in, at, &ret);
     return ret;
 }
@@ -139,7 +139,7 @@ bool decide_policy_includes(const struct decide_input *in, const char *target)
     struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
     add_policies(in, &all);
-    return in->facts->at.to_acker || contacts_have(&all, target);
+    return in->facts->shared.at.to_acker || contacts_have(&all, target);
 }
 
 /* A full list may lack anyone. */
@@ -148,18 +148,18 @@ bool run_knows_user(const struct decide_input *in, struct str user)
     const struct incident_facts *f = in->facts;
 
     VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (d->urgent && d->at.run + 1 == f->at.run && str_eq_c(user, d->by))
+        if (d->urgent && d->at.run + 1 == f->shared.at.run && str_eq_c(user, d->by))
             return true;
     }
     return notified_has_user(&f->notified, user) || f->notified.n >= NOTIFIED_MAX ||
-           (f->restart.run == f->at.run && str_eq_c(user, f->restart.skip));
+           (f->shared.restart.run == f->shared.at.run && str_eq_c(user, f->shared.restart.skip));
 }
 
 /* ---- changes of the holder ---- */
 
 bool follows_team_change(const struct incident_facts *f, const struct position *at)
 {
-    return f->at.step < 0 && at->run == f->at.run && f->notified.n > 0;
+    return f->shared.at.step < 0 && at->run == f->shared.at.run && f->notified.n > 0;
 }
 
 /* Returns whether the team's step immediately pages a target that the run has not paged, or with
@@ -183,7 +183,7 @@ static bool has_new_target(const struct decide_input *in, int step, bool must_re
 bool decide_new_team_restarts(const struct decide_input *in)
 {
     const struct decide_policy *p = &in->policies[0];
-    const struct position *at = &in->facts->at;
+    const struct position *at = &in->facts->shared.at;
     bool is_past_round = at->phase > 0 || at->round > at->first_round;
 
     for (int step = 0; step < p->steps_n && (is_past_round || step <= step_index(in, at)); step++) {
@@ -228,11 +228,12 @@ struct decide_holder holder_of(const struct decide_input *in, const char *skip)
         .has_leading_wait = in->policies[0].steps_n > 1 && in->policies[0].waits,
         .wait_ms = in->policies[0].waits ? in->policies[0].delays_ms[0] : 0,
         .restart_step = first_step_without(in, str_from(skip)),
-        .inherits_run = follows_team_change(f, &f->at),
+        .inherits_run = follows_team_change(f, &f->shared.at),
         .has_assignee = in->has_assignee,
-        .assignee_was_paged =
-            follows_team_change(f, &f->at) && facts_have_paged(f, str_from(f->owner.user)),
-        .assignee_is_acker = acker.n > 0 && str_eq_c(acker, f->owner.user),
+        .assignee_was_paged = follows_team_change(f, &f->shared.at) &&
+                              facts_have_paged(f, str_from(f->shared.owner.user)),
+        .assignee_is_acker = acker.n > 0 && str_eq_c(acker, f->shared.owner.user),
         .has_acker = acker.n > 0,
-        .acker_is_on_call = f->new_alerts.n > 0 && is_answered(in) && user_may_go_first(in, acker)};
+        .acker_is_on_call =
+            f->shared.new_alerts.n > 0 && is_answered(in) && user_may_go_first(in, acker)};
 }

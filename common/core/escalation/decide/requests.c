@@ -20,8 +20,9 @@ const struct incident_action *run_assignment(const struct incident_facts *f)
     const struct incident_action *d = open_override(f), *last = actions_last_request(f);
 
     if (d == NULL && last != NULL && last->begins_run && request_waits(f, last) &&
-        strcmp(last->name, f->owner.user) == 0 &&
-        (last->at.run == f->at.run || (last->at.run + 1 == f->at.run && f->at.to_assignee)))
+        strcmp(last->name, f->shared.owner.user) == 0 &&
+        (last->at.run == f->shared.at.run ||
+         (last->at.run + 1 == f->shared.at.run && f->shared.at.to_assignee)))
         d = last;
     return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
 }
@@ -31,17 +32,17 @@ static bool has_new_assignee(const struct incident_facts *f)
 {
     const struct incident_action *d = run_assignment(f);
 
-    return d != NULL && d->begins_run && d->at.run == f->at.run &&
-           strcmp(d->name, f->owner.user) == 0;
+    return d != NULL && d->begins_run && d->at.run == f->shared.at.run &&
+           strcmp(d->name, f->shared.owner.user) == 0;
 }
 
 /* Returns whether a run for uncovered firings may have begun before the request ended the answer.
  */
 static bool is_concurrent_with_run(const struct incident_facts *f, const struct incident_action *d)
 {
-    VEC_EACH (&f->acks, const struct ack, a) {
-        if (request_knew_answer(d, a) && a->gaps >= f->ends.notified)
-            return f->new_alerts.rounds > 0;
+    VEC_EACH (&f->shared.acks, const struct ack, a) {
+        if (request_knew_answer(d, a) && a->gaps >= f->shared.ends.notified)
+            return f->shared.new_alerts.rounds > 0;
     }
     return false;
 }
@@ -49,9 +50,10 @@ static bool is_concurrent_with_run(const struct incident_facts *f, const struct 
 /* Returns whether the request was made in the current run, or has begun it. */
 static bool is_in_run(const struct incident_facts *f, const struct incident_action *d)
 {
-    return d->at.run >= f->at.run ||
-           (d->at.run + 1 == f->at.run &&
-            (d->urgent || f->restart.run == f->at.run || is_concurrent_with_run(f, d)));
+    return d->at.run >= f->shared.at.run ||
+           (d->at.run + 1 == f->shared.at.run &&
+            (d->urgent || f->shared.restart.run == f->shared.at.run ||
+             is_concurrent_with_run(f, d)));
 }
 
 /* Returns whether a request still needs a step, or an unanswered escalation has ended an
@@ -61,7 +63,7 @@ static bool must_reach_root(const struct incident_facts *f)
     VEC_EACH (&f->actions, const struct incident_action, d) {
         if (action_is(d, ACTION_ESCALATED) &&
             (d->outranks ? d->acks[0] != '\0' && action_is_open(f, d) && is_in_run(f, d)
-                         : d->at.run == f->at.run && f->acks.n > 0))
+                         : d->at.run == f->shared.at.run && f->shared.acks.n > 0))
             return true;
     }
     return open_override(f) != NULL;
@@ -74,8 +76,9 @@ bool run_step_is_requested(const struct incident_facts *f)
     if ((request != NULL && action_is(request, ACTION_ESCALATED)) || has_new_assignee(f))
         return true;
     if (restart_is_pending(&f->shared))
-        return f->restart.skip[0] != '\0';
-    return f->at.step < 0 && (requests_wait(f) || (f->at.run > 0 && f->owner.run == f->at.run));
+        return f->shared.restart.skip[0] != '\0';
+    return f->shared.at.step < 0 &&
+           (requests_wait(f) || (f->shared.at.run > 0 && f->shared.owner.run == f->shared.at.run));
 }
 
 const char *restarting_user(const struct incident_facts *f)
@@ -83,7 +86,7 @@ const char *restarting_user(const struct incident_facts *f)
     const struct incident_action *d = open_override(f);
 
     if (restart_is_pending(&f->shared))
-        return f->restart.skip;
+        return f->shared.restart.skip;
     return d != NULL && d->urgent ? d->by : "";
 }
 
@@ -93,7 +96,7 @@ static int64_t assignee_paged_after_ms(const struct decide_input *in,
 {
     const struct incident_facts *f = in->facts;
     int64_t from_ms =
-        d->at.run == f->at.run ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
+        d->at.run == f->shared.at.run ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
 
     VEC_EACH (&f->step_pages, const struct step_page,
               page) { /* The request may be much older than it seems. */
@@ -151,7 +154,7 @@ static bool answers_request(const struct decide_input *in, const struct incident
         return false;
     if (!action_is(d, ACTION_RESPONDER) || request_pages_user(in->facts, d, str_from(a->user)))
         return true;
-    VEC_EACH (&in->facts->acks, const struct ack, b) {
+    VEC_EACH (&in->facts->shared.acks, const struct ack, b) {
         if (request_knew_answer(d, b) && strcmp(a->user, b->user) == 0)
             return false;
     }
@@ -167,7 +170,7 @@ static void change_request(const struct decide_input *in, enum fact_kind kind,
 void rule_request_answered(const struct decide_input *in, struct new_facts *ret)
 {
     VEC_EACH (&in->facts->actions, const struct incident_action, d) {
-        VEC_EACH (&in->facts->acks, const struct ack, a) {
+        VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
             if ((d->n > 0 || d->outranks) && !d->answered && !a->revoked &&
                 answers_request(in, d, a))
                 change_request(in, FACT_REQUEST_ANSWERED, d, ret);
@@ -183,7 +186,7 @@ struct new_facts decide_lost_answer(const struct decide_input *in, const struct 
         if (d->answered && answers_request(in, d, a))
             change_request(in, FACT_REQUEST_UNANSWERED, d, &ret);
     }
-    add_indexed(&ret, FACT_ANSWER_ENDED, (size_t)(a - in->facts->acks.v));
+    add_indexed(&ret, FACT_ANSWER_ENDED, (size_t)(a - in->facts->shared.acks.v));
     return ret;
 }
 
@@ -233,7 +236,7 @@ static bool cancels(const struct decide_input *in, const struct incident_action 
         return str_eq_c(target_user(page->target), d->by);
     /* M2: this page for unnamed firings belongs to the assignee's own run. */
     if (page->reason.kind == REASON_STEP && page->reason.number > 0 &&
-        d->at.run < in->facts->at.run)
+        d->at.run < in->facts->shared.at.run)
         return false;
     return !is_being_sent(in, page) &&
            (reason_is(&page->reason, REASON_STEP) || !str_eq_c(target_user(page->target), d->name));

@@ -14,7 +14,7 @@ static bool policy_awaits_answer(const struct decide_input *in)
     const struct incident_facts *f = in->facts;
 
     return !f->resolved && !is_answered(in) && !restart_is_pending(&f->shared) &&
-           actions_step_override(f) == NULL && f->empty_steps == 0 && !in->lacks_team;
+           actions_step_override(f) == NULL && f->shared.empty_steps == 0 && !in->lacks_team;
 }
 
 /* ---- people who come on call ---- */
@@ -86,7 +86,7 @@ static void page_successors(const struct decide_input *in, const struct incident
         request != NULL ? decide_request_recipients(in, request) : no_contacts(in);
 
     if (request == NULL)
-        add_steps_up_to(in, &in->facts->at, &all);
+        add_steps_up_to(in, &in->facts->shared.at, &all);
     VEC_EACH (&all, const struct contact, c)
         page_successor(in, c, request, ret);
     VEC_EACH (&all.shifts, const struct current_shift, now)
@@ -95,7 +95,7 @@ static void page_successors(const struct decide_input *in, const struct incident
 
 void rule_successors(const struct decide_input *in, struct new_facts *ret)
 {
-    if (policy_awaits_answer(in) && !in->facts->at.to_acker && !is_interrupted(in))
+    if (policy_awaits_answer(in) && !in->facts->shared.at.to_acker && !is_interrupted(in))
         page_successors(in, NULL, ret);
     VEC_EACH (&in->facts->actions, const struct incident_action, d) {
         if (d->paged && request_waits(in->facts, d) && action_target(d) != NAMES_USER)
@@ -160,8 +160,8 @@ static bool replace(const struct decide_input *in, const struct step_page *gone,
     const struct incident_facts *f = in->facts;
     const struct incident_action *request = request_of_page(f, &gone->reason);
     const struct reason successor = reason_of(REASON_SHIFT_CHANGE);
-    struct contacts all CLEARED_CONTACTS =
-        request != NULL ? decide_request_recipients(in, request) : decide_recipients(in, &f->at);
+    struct contacts all CLEARED_CONTACTS = request != NULL ? decide_request_recipients(in, request)
+                                                           : decide_recipients(in, &f->shared.at);
     bool has_user = false;
 
     VEC_EACH (&all, const struct contact, c) {
@@ -192,7 +192,7 @@ void rule_replaced_recipient(const struct decide_input *in, struct new_facts *re
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
         struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
-        if (ret->n > 0 || in->facts->at.to_acker || step_page_is_delayed(page) ||
+        if (ret->n > 0 || in->facts->shared.at.to_acker || step_page_is_delayed(page) ||
             step_page_is_requested(page) || page->reason.kind == REASON_SHIFT_CHANGE ||
             !is_no_longer_named(in, page, &all))
             continue;

@@ -10,10 +10,10 @@
  * also been notified of its revocation, or will be by another node. */
 static void evict_revoked(struct incident_facts *f)
 {
-    for (size_t n = 0; n < f->acks.n; n++) {
-        if (f->acks.v[n].revoked) {
-            ack_clear(&f->acks.v[n]);
-            VEC_REMOVE(&f->acks, n);
+    for (size_t n = 0; n < f->shared.acks.n; n++) {
+        if (f->shared.acks.v[n].revoked) {
+            ack_clear(&f->shared.acks.v[n]);
+            VEC_REMOVE(&f->shared.acks, n);
             return;
         }
     }
@@ -23,10 +23,10 @@ static void evict_revoked(struct incident_facts *f)
 static struct ack *oldest_of_kind(struct incident_facts *f, bool is_snooze,
                                   const struct ack *except)
 {
-    const struct ack *longest = ack_list_snooze(&f->acks);
+    const struct ack *longest = ack_list_snooze(&f->shared.acks);
     struct ack *ret = NULL;
 
-    VEC_EACH (&f->acks, struct ack, a) {
+    VEC_EACH (&f->shared.acks, struct ack, a) {
         if (a == except || a == longest || (a->snooze_ms > 0) != is_snooze)
             continue;
         if (ret == NULL || ack_cmp(a, ret) < 0)
@@ -51,7 +51,7 @@ static bool evict_oldest(struct incident_facts *f, const struct ack *added)
     (void)firing_set_merge(&successor->firings, &oldest->firings);
     successor->bounded &= oldest->bounded;
     ack_clear(oldest);
-    VEC_REMOVE(&f->acks, (size_t)(oldest - f->acks.v));
+    VEC_REMOVE(&f->shared.acks, (size_t)(oldest - f->shared.acks.v));
     return true;
 }
 
@@ -59,23 +59,23 @@ bool facts_add_answer(struct incident_facts *f, const struct ack *a, struct now 
 {
     struct ack *added;
 
-    if (ack_list_find(&f->acks, str_from(a->id)) != NULL)
-        return ack_list_merge(&f->acks, a);
+    if (ack_list_find(&f->shared.acks, str_from(a->id)) != NULL)
+        return ack_list_merge(&f->shared.acks, a);
     if (a->id[0] == '\0')
         return false;
-    if (f->acks.n >= INCIDENT_ACKS_MAX)
+    if (f->shared.acks.n >= INCIDENT_ACKS_MAX)
         evict_revoked(f);
-    if (f->acks.n >= INCIDENT_ACKS_MAX && !evict_oldest(f, a))
+    if (f->shared.acks.n >= INCIDENT_ACKS_MAX && !evict_oldest(f, a))
         return false;
-    (void)ack_list_merge(&f->acks, a);
-    added = &f->acks.v[f->acks.n - 1];
+    (void)ack_list_merge(&f->shared.acks, a);
+    added = &f->shared.acks.v[f->shared.acks.n - 1];
     added->at_mono_ms = now.mono_ms - max_i64(0, now.wall_ms - a->at_wall_ms);
     return true;
 }
 
 static struct ack *recorded(struct incident_facts *f, const struct ack *a)
 {
-    return &f->acks.v[a - f->acks.v];
+    return &f->shared.acks.v[a - f->shared.acks.v];
 }
 
 bool facts_extend_answer(struct incident_facts *f, const struct ack *a,
@@ -91,9 +91,9 @@ bool facts_answer_follows(struct incident_facts *f, const struct ack *a, unsigne
 
 void facts_answers_end_run(struct incident_facts *f)
 {
-    VEC_EACH (&f->acks, struct ack, a) {
+    VEC_EACH (&f->shared.acks, struct ack, a) {
         if (!a->revoked)
-            (void)RAISE(a->run, f->at.run);
+            (void)RAISE(a->run, f->shared.at.run);
     }
 }
 
@@ -115,6 +115,6 @@ void facts_end_answer(struct incident_facts *f, const struct ack *a)
 
 void facts_forget_ended_answers(struct incident_facts *f)
 {
-    for (size_t n = f->acks.n; n > 0; n--)
+    for (size_t n = f->shared.acks.n; n > 0; n--)
         evict_revoked(f);
 }

@@ -104,10 +104,10 @@ static struct delivery new_record(const struct incident_facts *f, const struct p
                            .target = unconst(page->target),
                            .reason = page->reason,
                            .integration = page->integration,
-                           .run = f->at.run,
-                           .phase = f->at.phase,
-                           .round = f->at.round,
-                           .step = f->at.step};
+                           .run = f->shared.at.run,
+                           .phase = f->shared.at.phase,
+                           .round = f->shared.at.round,
+                           .step = f->shared.at.step};
 
     VEC_EACH (&f->deliveries, const struct delivery, d) {
         if (d->order >= ret.order)
@@ -118,12 +118,13 @@ static struct delivery new_record(const struct incident_facts *f, const struct p
 
 bool round_has_flag(const struct incident_facts *f, struct round_flag flag)
 {
-    return flag.set && flag.phase == f->at.phase && flag.round == f->at.round;
+    return flag.set && flag.phase == f->shared.at.phase && flag.round == f->shared.at.round;
 }
 
 static struct round_flag this_round(const struct incident_facts *f)
 {
-    return (struct round_flag){.set = true, .phase = f->at.phase, .round = f->at.round};
+    return (struct round_flag){
+        .set = true, .phase = f->shared.at.phase, .round = f->shared.at.round};
 }
 
 void facts_page_accepted(struct incident_facts *f, const struct page_outcome *page,
@@ -131,7 +132,7 @@ void facts_page_accepted(struct incident_facts *f, const struct page_outcome *pa
 {
     struct delivery d = new_record(f, page);
 
-    f->page_accepted = d.accepted = true;
+    f->shared.page_accepted = d.accepted = true;
     (void)notified_add(&f->notified, str_from(page->target), true);
     if (!expects_report) {
         if (page->reason.kind == REASON_REQUEST)
@@ -172,7 +173,8 @@ bool deliveries_latest_has_ended(const struct incident_facts *f, const char *tar
 
 bool delivery_is_in_round(const struct incident_facts *f, const struct delivery *d)
 {
-    return d->run == f->at.run && d->phase == f->at.phase && d->round == f->at.round;
+    return d->run == f->shared.at.run && d->phase == f->shared.at.phase &&
+           d->round == f->shared.at.round;
 }
 
 bool deliveries_target_failed(const struct incident_facts *f, struct str target)
@@ -180,7 +182,7 @@ bool deliveries_target_failed(const struct incident_facts *f, struct str target)
     bool any = false;
 
     VEC_EACH (&f->deliveries, const struct delivery, d) {
-        if (d->run != f->at.run || !str_eq_c(target, d->target))
+        if (d->run != f->shared.at.run || !str_eq_c(target, d->target))
             continue;
         if (!d->failed && !d->outdated)
             return false;
@@ -211,7 +213,7 @@ bool delivery_is_for_step_page(const struct incident_facts *f, const struct deli
 {
     return strcmp(d->target, page->target) == 0 && reason_eq(&d->reason, &page->reason) &&
            (page->reason.kind == REASON_REQUEST ||
-            (delivery_is_in_round(f, d) && d->step == f->at.step));
+            (delivery_is_in_round(f, d) && d->step == f->shared.at.step));
 }
 
 bool step_page_reached_nobody(const struct incident_facts *f, const struct step_page *page)

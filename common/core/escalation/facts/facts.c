@@ -50,32 +50,32 @@ void facts_start_timers(struct incident_facts *f, struct now now)
 
 void facts_start_spacing(struct incident_facts *f, struct now now)
 {
-    f->new_alerts.mono_ms =
-        now.mono_ms - (now.wall_ms - clamp_i64(f->new_alerts.wall_ms, 0, now.wall_ms));
+    f->shared.new_alerts.mono_ms =
+        now.mono_ms - (now.wall_ms - clamp_i64(f->shared.new_alerts.wall_ms, 0, now.wall_ms));
 }
 
 /* ---- merging ---- */
 
 static unsigned merge_step(struct incident_facts *f, const struct incident_facts *other, int order)
 {
-    unsigned run = f->at.run, changes;
+    unsigned run = f->shared.at.run, changes;
     bool changed;
 
     if (order > 0)
         facts_leave_step(f, NULL);
     changes = shared_incident_merge_step(&f->shared, &other->shared, order);
-    if (other->at.step >= 0)
-        facts_raise_rounds(f, other->at.round);
-    if (f->at.run != run)
+    if (other->shared.at.step >= 0)
+        facts_raise_rounds(f, other->shared.at.round);
+    if (f->shared.at.run != run)
         notified_clear(&f->notified);
     /* A page that no receiver has accepted may have been canceled, so the later step decides. */
     for (size_t n = f->notified.n; order > 0 && n-- > 0;)
         notified_withdraw(&f->notified, str_from(f->notified.v[n].name));
     VEC_EACH (&other->notified, const struct notified_receiver, r) {
-        if (other->at.run == f->at.run && (r->accepted || order >= 0))
+        if (other->shared.at.run == f->shared.at.run && (r->accepted || order >= 0))
             (void)notified_add(&f->notified, str_from(r->name), r->accepted);
     }
-    changed = step_pages_merge(f, &other->step_pages, order >= 0 && other->at.step >= 0);
+    changed = step_pages_merge(f, &other->step_pages, order >= 0 && other->shared.at.step >= 0);
     VEC_EACH (&other->shifts, const struct shift_fact, s)
         changed |= order >= 0 &&
                    shifts_add(&f->shifts, str_from(s->schedule), str_from(s->users), s->changes);
@@ -95,26 +95,26 @@ unsigned facts_merge(struct incident_facts *f, const struct incident_facts *othe
 {
     unsigned changes =
         shared_incident_holder_cmp(&other->shared, &f->shared) > 0 ? SHARED_OWNER : 0;
-    unsigned gaps = f->ends.gaps, spaced_runs = f->new_alerts.rounds;
+    unsigned gaps = f->shared.ends.gaps, spaced_runs = f->shared.new_alerts.rounds;
     int order = shared_incident_step_cmp(&other->shared, &f->shared);
 
     VEC_EACH (&other->actions, const struct incident_action, d)
         changes |= facts_add_action(f, d) ? SHARED_PAGES : 0;
     changes |= merge_step(f, other, order);
-    if (other->owner.n > 0)
+    if (other->shared.owner.n > 0)
         shared_incident_merge_owner(&f->shared, &other->shared);
     older_import_mirror(f, &other->shared);
-    older_import_run(f, other, order > 0 && other->at.step >= 0);
-    VEC_EACH (&other->acks, const struct ack, a)
+    older_import_run(f, other, order > 0 && other->shared.at.step >= 0);
+    VEC_EACH (&other->shared.acks, const struct ack, a)
         changes |= facts_add_answer(f, a, now) ? SHARED_ACKS : 0;
     changes |= shared_incident_merge_progress(&f->shared, &other->shared);
     changes |= merge_messages(f, other);
     if (changes & SHARED_RESTART)
-        f->restart.mono_ms = now.mono_ms;
-    if (f->new_alerts.rounds > spaced_runs)
+        f->shared.restart.mono_ms = now.mono_ms;
+    if (f->shared.new_alerts.rounds > spaced_runs)
         facts_start_spacing(f, now);
     facts_start_timers(f, now);
-    return changes | (f->ends.gaps > gaps ? SHARED_ENDS : 0);
+    return changes | (f->shared.ends.gaps > gaps ? SHARED_ENDS : 0);
 }
 
 /* ---- copying ---- */

@@ -9,25 +9,16 @@
 #include "common/core/escalation/facts/shared_incident.h"
 #include "common/core/escalation/facts/step_pages.h"
 
-/* This is a macro so that struct incident can have these members under their own names. */
-#define INCIDENT_FACTS_MEMBERS \
-    union { \
-        struct shared_incident shared; \
-        struct { \
-            SHARED_INCIDENT_MEMBERS \
-        }; \
-    }; \
-    struct step_pages step_pages; \
-    struct notified notified; \
-    struct shift_facts shifts; \
-    struct incident_actions actions; \
-    struct message_facts messages; \
-    struct deliveries deliveries; \
-    struct sent_page_list paged; \
-    FACT bool resolved; /* It follows from this node's episodes, so it is not merged. */
-
 struct incident_facts {
-    INCIDENT_FACTS_MEMBERS
+    struct shared_incident shared;
+    struct step_pages step_pages;
+    struct notified notified;
+    struct shift_facts shifts;
+    struct incident_actions actions;
+    struct message_facts messages;
+    struct deliveries deliveries;
+    struct sent_page_list paged;
+    FACT bool resolved; /* It follows from this node's episodes, so it is not merged. */
 };
 
 /* Returns a positive number if a merge keeps the step of `a`, and 0 if `a` and `b` have the same

@@ -149,7 +149,7 @@ static bool read_pages(const struct json_view *o, struct incident_facts *f, bool
 
     if (JSON_GET(o, NULL, INTO_ARRAY("pages", &step_pages), INTO_ARRAY("paged", &sent_pages),
                  INTO_OBJECT("told_to", &notified), INTO_ARRAY("shifts", &shifts)) < 0 ||
-        f->at.step >= POLICY_STEPS_MAX || (!read_step_pages(step_pages, f) && is_row))
+        f->shared.at.step >= POLICY_STEPS_MAX || (!read_step_pages(step_pages, f) && is_row))
         return false;
     notified_read(notified, &f->notified);
     read_shifts(shifts, &f->shifts);
@@ -167,16 +167,16 @@ bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct 
         JSON_GET(o, NULL, INTO("resolved", &f->resolved), INTO("flapping", &flapping)) < 0)
         return false;
     older_import_row(f, flapping);
-    if (f->at.step < 0)
+    if (f->shared.at.step < 0)
         facts_leave_step(f, NULL);
     else
-        facts_raise_rounds(f, f->at.round);
+        facts_raise_rounds(f, f->shared.at.round);
     /* Rows from older versions record the notified receivers only in the marks. */
     VEC_EACH (&f->step_pages, const struct step_page, page) {
         if (!step_page_is_requested(page))
             (void)notified_add(&f->notified, str_from(page->target), page->done);
     }
-    VEC_EACH (&f->acks, struct ack, a)
+    VEC_EACH (&f->shared.acks, struct ack, a)
         a->at_mono_ms = now.mono_ms - max_i64(0, now.wall_ms - a->at_wall_ms);
     facts_start_spacing(f, now);
     facts_start_timers(f, now);
@@ -191,11 +191,11 @@ bool facts_read_mirror(const struct json_view *o, struct incident_facts *f)
         JSON_GET(o, NULL, INTO("state", &state)) < 0)
         return false;
     f->resolved = str_eq_c(state, "resolved");
-    return f->owner.n == 0 || f->team_name[0] != '\0';
+    return f->shared.owner.n == 0 || f->shared.team_name[0] != '\0';
 }
 
 void facts_omit_resolve(struct incident_facts *f)
 {
-    f->forced = f->resolved = false;
+    f->shared.forced = f->resolved = false;
     sent_pages_clear(&f->paged);
 }

@@ -12,17 +12,17 @@
 
 static void extend_spacing(struct incident_facts *f, struct now now)
 {
-    if (f->new_alerts.rounds == f->new_alerts.earlier_rounds)
-        f->new_alerts.firing_wall_ms = 0;
-    f->new_alerts.rounds++;
-    f->new_alerts.wall_ms = now.wall_ms;
-    f->new_alerts.mono_ms = now.mono_ms;
+    if (f->shared.new_alerts.rounds == f->shared.new_alerts.earlier_rounds)
+        f->shared.new_alerts.firing_wall_ms = 0;
+    f->shared.new_alerts.rounds++;
+    f->shared.new_alerts.wall_ms = now.wall_ms;
+    f->shared.new_alerts.mono_ms = now.mono_ms;
 }
 
 /* If the time of the previous firing is not recorded, the time of its page counts. */
 void facts_note_new_firing(struct incident_facts *f, int64_t wall_ms)
 {
-    struct incident_new_alerts *last = &f->new_alerts;
+    struct incident_new_alerts *last = &f->shared.new_alerts;
     int64_t previous_ms = last->firing_wall_ms != 0 ? last->firing_wall_ms : last->wall_ms;
 
     if (previous_ms <= wall_ms - SPACING_RESET_MS)
@@ -38,60 +38,60 @@ void facts_note_new_firing(struct incident_facts *f, int64_t wall_ms)
  * no other change comes between two identical ones, which share their steps. */
 static void name_change(struct incident_facts *f, struct str node)
 {
-    uint64_t holder =
-        xxh64(f->owner.user, strlen(f->owner.user), xxh64(f->team_name, strlen(f->team_name), 0));
+    uint64_t holder = xxh64(f->shared.owner.user, strlen(f->shared.owner.user),
+                            xxh64(f->shared.team_name, strlen(f->shared.team_name), 0));
 
-    f->owner.by[0] = '\0';
+    f->shared.owner.by[0] = '\0';
     if (node.n > 0)
-        (void)snprintf(f->owner.by, sizeof(f->owner.by), "%08x/" STR_FMT, (unsigned)holder,
-                       STR_ARG(node));
+        (void)snprintf(f->shared.owner.by, sizeof(f->shared.owner.by), "%08x/" STR_FMT,
+                       (unsigned)holder, STR_ARG(node));
 }
 
 const char *facts_owner_node(const struct incident_facts *f)
 {
-    const char *slash = strchr(f->owner.by, '/');
+    const char *slash = strchr(f->shared.owner.by, '/');
 
-    return slash != NULL ? slash + 1 : f->owner.by;
+    return slash != NULL ? slash + 1 : f->shared.owner.by;
 }
 
 void facts_set_owner(struct incident_facts *f, struct owner_change change)
 {
     char *team = xstrndup(change.team.p, change.team.n);
 
-    free(f->team_name);
-    f->team_name = team;
-    f->owner.n += change.by.n > 0;
-    f->owner.run = change.run;
-    if (!str_eq_c(change.user, f->owner.user))
-        str_copy(f->owner.user, sizeof(f->owner.user), change.user);
+    free(f->shared.team_name);
+    f->shared.team_name = team;
+    f->shared.owner.n += change.by.n > 0;
+    f->shared.owner.run = change.run;
+    if (!str_eq_c(change.user, f->shared.owner.user))
+        str_copy(f->shared.owner.user, sizeof(f->shared.owner.user), change.user);
     name_change(f, change.by);
 }
 
 void facts_adopt_owner(struct incident_facts *f, const struct incident_facts *other)
 {
-    fact_set_text(&f->team_name, other->team_name);
-    f->owner = other->owner;
+    fact_set_text(&f->shared.team_name, other->shared.team_name);
+    f->shared.owner = other->shared.owner;
 }
 
 void facts_raise_rounds(struct incident_facts *f, uint64_t rounds)
 {
-    if (rounds > f->rounds && rounds < UINT32_MAX)
-        f->rounds = (unsigned)rounds;
+    if (rounds > f->shared.rounds && rounds < UINT32_MAX)
+        f->shared.rounds = (unsigned)rounds;
 }
 
 void facts_add_known_rows(struct incident_facts *f, const struct stream_cursors *rows)
 {
-    stream_cursors_add_all(&f->notified_known, rows);
+    stream_cursors_add_all(&f->shared.notified_known, rows);
 }
 
 void facts_begin_before_policy(struct incident_facts *f, int64_t wall_ms, unsigned severity,
                                uint64_t sites)
 {
-    f->at.step = 0;
-    f->at.to_acker = true;
-    f->step_wall_ms = wall_ms;
-    (void)RAISE(f->severity_paged, severity);
-    (void)RAISE(f->sites_paged, sites);
+    f->shared.at.step = 0;
+    f->shared.at.to_acker = true;
+    f->shared.step_wall_ms = wall_ms;
+    (void)RAISE(f->shared.severity_paged, severity);
+    (void)RAISE(f->shared.sites_paged, sites);
 }
 
 void facts_leave_step(struct incident_facts *f, const bool *carried)
@@ -105,37 +105,37 @@ void facts_leave_step(struct incident_facts *f, const bool *carried)
         if (carried == NULL || !carried[n])
             step_pages_remove(&f->step_pages, page);
         else if (!step_page_is_delayed(page))
-            page->due_wall_ms = f->step_wall_ms;
+            page->due_wall_ms = f->shared.step_wall_ms;
     }
     shifts_clear(&f->shifts);
 }
 
 static void add_step(struct incident_facts *f, const struct step_fact *step, struct now now)
 {
-    if (step->at.run > f->at.run)
+    if (step->at.run > f->shared.at.run)
         notified_clear(&f->notified);
     facts_leave_step(f, step->carried);
     facts_start_timers(f, now);
     facts_run_follows_gaps(f);
     facts_raise_rounds(f, step->at.round);
-    f->at = step->at;
-    f->step_wall_ms = now.wall_ms;
-    f->empty_steps = step->empty_steps;
-    f->low_urgency_step = step->is_low_urgency;
-    f->last_silent_round = step->is_last_silent_round;
+    f->shared.at = step->at;
+    f->shared.step_wall_ms = now.wall_ms;
+    f->shared.empty_steps = step->empty_steps;
+    f->shared.low_urgency_step = step->is_low_urgency;
+    f->shared.last_silent_round = step->is_last_silent_round;
     if (step->is_spaced)
         extend_spacing(f, now);
 }
 
 static void reset_position(struct incident_facts *f, bool begins_run)
 {
-    unsigned round = f->at.step >= 0 ? f->rounds + 1 : f->at.round;
+    unsigned round = f->shared.at.step >= 0 ? f->shared.rounds + 1 : f->shared.at.round;
 
     if (begins_run)
         notified_clear(&f->notified);
     facts_leave_step(f, NULL);
-    f->at = (struct position){
-        .run = f->at.run + begins_run, .round = round, .first_round = round, .step = -1};
+    f->shared.at = (struct position){
+        .run = f->shared.at.run + begins_run, .round = round, .first_round = round, .step = -1};
 }
 
 /* ---- pages ---- */
@@ -216,7 +216,7 @@ bool facts_add(struct incident_facts *f, const struct new_fact *fact, struct now
         f->actions.v[fact->index].answered = fact->kind == FACT_REQUEST_ANSWERED;
         break;
     case FACT_ANSWER_ENDED:
-        facts_end_answer(f, &f->acks.v[fact->index]);
+        facts_end_answer(f, &f->shared.acks.v[fact->index]);
         break;
     case FACT_SENT_PAGE_REOPENED:
         f->paged.v[fact->index]->reopened_n = f->paged.v[fact->index]->page_count;
@@ -227,16 +227,16 @@ bool facts_add(struct incident_facts *f, const struct new_fact *fact, struct now
     case FACT_SHIFT:
         return shifts_add(&f->shifts, fact->shift.schedule, fact->shift.users, fact->shift.changes);
     case FACT_EXTENT:
-        return RAISE(f->severity_paged, fact->extent.severity) +
-                   RAISE(f->sites_paged, fact->extent.sites) >
+        return RAISE(f->shared.severity_paged, fact->extent.severity) +
+                   RAISE(f->shared.sites_paged, fact->extent.sites) >
                0;
     case FACT_RESTART:
         facts_run_follows_gaps(f);
-        f->restart = (struct incident_restart){
-            .run = f->at.run + 1,
-            .again = f->restart.run > f->at.run ? f->restart.again + 1 : 0,
+        f->shared.restart = (struct incident_restart){
+            .run = f->shared.at.run + 1,
+            .again = f->shared.restart.run > f->shared.at.run ? f->shared.restart.again + 1 : 0,
             .mono_ms = now.mono_ms};
-        str_copy(f->restart.skip, sizeof(f->restart.skip), fact->restart.skip);
+        str_copy(f->shared.restart.skip, sizeof(f->shared.restart.skip), fact->restart.skip);
         break;
     case FACT_RESET:
         reset_position(f, fact->reset.begins_run);

@@ -123,7 +123,7 @@ bool action_is_open(const struct incident_facts *f, const struct incident_action
  */
 static bool is_overtaken_escalation(const struct incident_facts *f, const struct incident_action *d)
 {
-    if (!f->at.follows_answer || d->at.run + 1 != f->at.run)
+    if (!f->shared.at.follows_answer || d->at.run + 1 != f->shared.at.run)
         return false;
     return action_is(d, ACTION_ESCALATED) && action_is_open(f, d);
 }
@@ -133,8 +133,8 @@ const struct incident_action *actions_step_override(const struct incident_facts 
     const struct incident_action *latest = NULL;
 
     VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (d->at.run == f->at.run && d->at.phase == f->at.phase && d->at.round == f->at.round &&
-            d->at.step == f->at.step &&
+        if (d->at.run == f->shared.at.run && d->at.phase == f->shared.at.phase &&
+            d->at.round == f->shared.at.round && d->at.step == f->shared.at.step &&
             (action_is(d, ACTION_ESCALATED) ||
              (action_is(d, ACTION_REASSIGNED) && action_target(d) != NAMES_TEAM)))
             latest = d;

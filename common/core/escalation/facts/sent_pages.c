@@ -115,7 +115,7 @@ struct sent_page *facts_page_sent(struct incident_facts *f, const struct sent_pa
             new_sent_page(str_from(page->target), str_from(page->integration), str_from(page->key));
     str_copy(p->by, sizeof(p->by), str_from(page->by));
     p->page_count++;
-    p->owner = f->owner.n;
+    p->owner = f->shared.owner.n;
     p->sent_wall_ms = page->sent_wall_ms;
     p->last_sent = NOTICE_PAGE;
     p->self_repeating |= page->self_repeating;

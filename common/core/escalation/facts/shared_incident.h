@@ -127,30 +127,26 @@ struct incident_reopenings {
     int64_t first_flap_wall_ms, last_flap_wall_ms;
 };
 
-/* This is a macro so that struct incident can have these members under their own names. */
-#define SHARED_INCIDENT_MEMBERS \
-    FACT char *FACT team_name; \
-    struct incident_owner owner; \
-    struct ack_list acks; \
-    struct incident_new_alerts new_alerts; \
-    FACT struct incident_restart restart; \
-    FACT struct incident_ends ends; \
-    FACT struct incident_reopenings reopenings; \
-    FACT struct position at; \
-    FACT int64_t \
-        step_wall_ms; /* When the step was claimed, by the claiming node's clock, or 0. */ \
-    FACT unsigned empty_steps;   /* Consecutive steps up to this one that found no one on call. */ \
-    FACT bool last_silent_round; /* This round of root's policy began at unreachable sites. */ \
-    FACT bool low_urgency_step;  /* The step began while the incident had low urgency. */ \
-    FACT unsigned rounds;        /* The highest round number so far, in either phase. */ \
-    FACT struct stream_cursors notified_known; /* The rows for which people have been paged. */ \
-    FACT unsigned severity_paged;              /* The highest severity that has been paged. */ \
-    FACT uint64_t sites_paged; \
-    FACT bool page_accepted; /* A receiver has accepted a page for this generation. */ \
-    FACT bool forced;        /* A user has resolved the incident while it was firing. */
-
 struct shared_incident {
-    SHARED_INCIDENT_MEMBERS
+    FACT char *FACT team_name;
+    struct incident_owner owner;
+    struct ack_list acks;
+    struct incident_new_alerts new_alerts;
+    FACT struct incident_restart restart;
+    FACT struct incident_ends ends;
+    FACT struct incident_reopenings reopenings;
+    FACT struct position at;
+    /* When the step was claimed, by the claiming node's clock, or 0. */
+    FACT int64_t step_wall_ms;
+    FACT unsigned empty_steps;   /* Consecutive steps up to this one that found no one on call. */
+    FACT bool last_silent_round; /* This round of root's policy began at unreachable sites. */
+    FACT bool low_urgency_step;  /* The step began while the incident had low urgency. */
+    FACT unsigned rounds;        /* The highest round number so far, in either phase. */
+    FACT struct stream_cursors notified_known; /* The rows for which people have been paged. */
+    FACT unsigned severity_paged;              /* The highest severity that has been paged. */
+    FACT uint64_t sites_paged;
+    FACT bool page_accepted; /* A receiver has accepted a page for this generation. */
+    FACT bool forced;        /* A user has resolved the incident while it was firing. */
 };
 
 /* The changes that may need an action from the caller of the merge. */

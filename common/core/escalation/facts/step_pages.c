@@ -25,7 +25,7 @@ struct step_page *step_page_find(const struct step_pages *l, struct str target,
 
 bool step_page_precedes_step(const struct incident_facts *f, const struct step_page *page)
 {
-    return step_page_is_delayed(page) && page->due_wall_ms < f->step_wall_ms;
+    return step_page_is_delayed(page) && page->due_wall_ms < f->shared.step_wall_ms;
 }
 
 bool step_page_outlasts_steps(const struct incident_facts *f, const struct step_page *page)
@@ -123,7 +123,7 @@ bool step_pages_merge(struct incident_facts *f, const struct step_pages *other, 
         if (page != NULL)
             changed |= merge_step_page(
                 page, from, is_same_step ? from->tried_after_ms : from->tried_after_ms > 0);
-        f->page_accepted |= from->done;
+        f->shared.page_accepted |= from->done;
     }
     return changed;
 }

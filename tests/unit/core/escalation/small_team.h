@@ -42,8 +42,8 @@ static inline void team_add_contacts(const void *of, struct addressee who, struc
     const struct small_team *t = of;
 
     if (who.kind == TO_USER || who.kind == TO_ASSIGNEE) {
-        team_add_user(t, who.kind == TO_USER ? who.user : str_from(t->facts->owner.user), STR_EMPTY,
-                      ret);
+        team_add_user(t, who.kind == TO_USER ? who.user : str_from(t->facts->shared.owner.user),
+                      STR_EMPTY, ret);
     } else if (who.kind == TO_REQUEST && action_target(who.request) == NAMES_USER) {
         team_add_user(t, str_from(who.request->name), STR_EMPTY, ret);
     } else if (who.phase > 0 || who.step > 0) {
@@ -105,7 +105,7 @@ static inline struct decide_input team_input(const struct small_team *t)
         team_is_in_group,  team_severity,  team_severity_name, team_confirms};
     static const int64_t delays_ms[] = {STEP_MS, STEP_MS};
     static const uint64_t threshold = 3;
-    int64_t began_ms = t->facts->at.step < 0 ? t->now_ms : t->facts->step_wall_ms;
+    int64_t began_ms = t->facts->shared.at.step < 0 ? t->now_ms : t->facts->shared.step_wall_ms;
 
     return (struct decide_input){
         .facts = t->facts,
@@ -117,7 +117,7 @@ static inline struct decide_input team_input(const struct small_team *t)
         .resolve = {.at_ms = t->now_ms, .is_recent = true},
         .policies = {{2, delays_ms, .ack_timeout_ms = MS_PER_H}, {1, delays_ms, .is_root = true}},
         .urgency = {.hours_begin_ms = NOT_DUE, .finished_hours_begin_ms = NOT_DUE},
-        .has_assignee = t->facts->owner.user[0] != '\0',
+        .has_assignee = t->facts->shared.owner.user[0] != '\0',
         .reopen_window_ms = STEP_MS,
         .lookups = &lookups,
         .of = t,
@@ -182,7 +182,7 @@ enum page_fate { PAGE_ACCEPTED, PAGE_REJECTED, PAGE_UNDELIVERED, PAGE_BUSY };
 static inline void team_send(struct small_team *t, enum page_fate fate)
 {
     VEC_EACH (&t->facts->step_pages, struct step_page, step_page) {
-        const struct position *at = &t->facts->at;
+        const struct position *at = &t->facts->shared.at;
         struct page_outcome page = {.target = step_page->target, .reason = step_page->reason};
         char key[200];
 
@@ -212,18 +212,18 @@ static inline void team_send(struct small_team *t, enum page_fate fate)
 
 static inline void team_answer(struct small_team *t, const char *user, int64_t at_ms)
 {
-    struct ack a = {.user = unconst(user), .at_wall_ms = at_ms, .run = t->facts->at.run};
+    struct ack a = {.user = unconst(user), .at_wall_ms = at_ms, .run = t->facts->shared.at.run};
 
     (void)snprintf(a.id, sizeof(a.id), "%016lx", at_ms);
     if (facts_add_answer(t->facts, &a, team_now(t)))
-        facts_answer_is_by_user(t->facts, ack_list_find(&t->facts->acks, str_from(a.id)));
+        facts_answer_is_by_user(t->facts, ack_list_find(&t->facts->shared.acks, str_from(a.id)));
 }
 
 /* ann makes the request. `name` is a user, "primary" for the schedule, or "" for an escalation. */
 static inline void team_request(struct small_team *t, enum incident_action_kind kind,
                                 const char *name, unsigned number)
 {
-    const struct position *at = &t->facts->at;
+    const struct position *at = &t->facts->shared.at;
     struct incident_action d = {.by = "ann",
                                 .at_wall_ms = t->now_ms,
                                 .received_mono_ms = t->now_ms,
@@ -240,8 +240,8 @@ static inline void team_request(struct small_team *t, enum incident_action_kind 
     (void)facts_add_action(t->facts, &d);
     if (kind == ACTION_REASSIGNED)
         facts_set_owner(t->facts,
-                        (struct owner_change){str_from(t->facts->team_name), str_from(name),
-                                              str_from(d.id), t->facts->owner.run});
+                        (struct owner_change){str_from(t->facts->shared.team_name), str_from(name),
+                                              str_from(d.id), t->facts->shared.owner.run});
 }
 
 static inline int team_compare_lines(const void *a, const void *b)

@@ -78,9 +78,9 @@ static const char *decision_at(struct small_team t, struct arena *a)
     ret = arena_fmt(a,
                     "%s/%s takes step %u.%u.%u.%d.%d for cause %d at %ld, answers end at %ld, and "
                     "it owes %s",
-                    t.facts->team_name, t.facts->owner.user, d.next.at.run, d.next.at.phase,
-                    d.next.at.round, d.next.at.step, d.next.at.to_acker, (int)d.next.cause,
-                    max_i64(d.next.due_mono_ms, t.now_ms), d.answers_expire_ms,
+                    t.facts->shared.team_name, t.facts->shared.owner.user, d.next.at.run,
+                    d.next.at.phase, d.next.at.round, d.next.at.step, d.next.at.to_acker,
+                    (int)d.next.cause, max_i64(d.next.due_mono_ms, t.now_ms), d.answers_expire_ms,
                     team_owed(&t, MS_PER_DAY, a))
               .p;
     team_clear(&t);
@@ -94,7 +94,7 @@ static void unacknowledge(struct small_team *t)
     if (!answers_exist(&t->facts->shared))
         return;
     facts_cancel_pending_pages(t->facts);
-    VEC_EACH (&t->facts->acks, const struct ack, a)
+    VEC_EACH (&t->facts->shared.acks, const struct ack, a)
         facts_end_answer(t->facts, a);
     (void)facts_add(t->facts, &(struct new_fact){FACT_RESTART, .restart = {STR("ann")}},
                     team_now(t));
@@ -107,7 +107,7 @@ static void move_to_team(struct small_team *t, struct str team)
     (void)snprintf(by, sizeof(by), "%016lx", t->now_ms);
     (void)facts_add(t->facts, &(struct new_fact){FACT_RESET, .reset = {true}}, team_now(t));
     facts_set_owner(t->facts,
-                    (struct owner_change){team, STR_EMPTY, str_from(by), t->facts->at.run});
+                    (struct owner_change){team, STR_EMPTY, str_from(by), t->facts->shared.at.run});
 }
 
 static void act(struct small_team *t, struct rand *r, unsigned number)
@@ -185,9 +185,9 @@ static struct small_team with_long_past(const struct small_team nodes[NODES])
         message_facts_record(&ret.facts->messages,
                              &(struct message_fact){unconst("ann/text"), .sent_wall_ms = n});
         team_answer(&ret, "ann", n);
-        facts_end_answer(ret.facts, ack_list_last(&ret.facts->acks));
+        facts_end_answer(ret.facts, ack_list_last(&ret.facts->shared.acks));
     }
-    assert_int_equal(ret.facts->acks.n, INCIDENT_ACKS_MAX);
+    assert_int_equal(ret.facts->shared.acks.n, INCIDENT_ACKS_MAX);
     assert_int_equal(ret.facts->actions.n, INCIDENT_ACTIONS_MAX);
     assert_int_equal(ret.facts->messages.n, MESSAGE_FACTS_MAX);
     for (int n = 0; n < NODES; n++)

@@ -140,7 +140,7 @@ static void a_missing_edge_is_reported_until_it_is_retired(void **state UNUSED)
     world_restart(&w);
     advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 

@@ -148,7 +148,7 @@ static struct str query_in(const char *text, struct arena *a)
 
 static bool is_acked_by(const struct incident *i, const char *name)
 {
-    VEC_EACH (&i->acks, const struct ack, ack) {
+    VEC_EACH (&i->facts.shared.acks, const struct ack, ack) {
         if (strcmp(ack->user, name) == 0)
             return true;
     }

@@ -53,13 +53,13 @@ static void a_peer_relays_firing_suppression_and_resolve(void **state)
     run_without_g2(p, 2);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1);
     pair_run(p, SOON_MS);
-    assert_false(newest(&p->v[1])->resolved);
+    assert_false(newest(&p->v[1])->facts.resolved);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
     pair_run(p, SOON_MS);
     assert_true(report_suppressed(TAILQ_FIRST(&stream_at_g2(p)->reports)));
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 3, .state = "resolved");
     pair_run(p, SOON_MS);
-    assert_true(newest(&p->v[1])->resolved);
+    assert_true(newest(&p->v[1])->facts.resolved);
     assert_int_equal(p->v[1].sent.n, 0);
     pair_free(p);
 }

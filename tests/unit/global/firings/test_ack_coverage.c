@@ -88,10 +88,10 @@ static void a_new_run_runs_the_whole_policy(void **state)
     SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
     run(&w, 30000 + 10 * MS_PER_MIN - 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 3); /* The original page plus two rounds. */
-    assert_int_equal(newest(&w)->at.phase, 0);
+    assert_int_equal(newest(&w)->facts.shared.at.phase, 0);
     run(&w, 1);
-    assert_int_equal(newest(&w)->at.phase, 1);
-    assert_int_equal(newest(&w)->at.run, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.phase, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.run, 1);
     for (size_t a = 0; a < w.sent.n; a++) {
         const char *key = strstr(w.sent.v[a].body, "\"dedup_key\":\"");
 
@@ -113,10 +113,10 @@ static void a_known_alert_stays_covered(void **state)
     SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1);
     SEND_ALERT(&w, fra_e2, UUID_C, .seq = 2, .fp = 2, .episode = 2);
     run(&w, 10000);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
     /* The second ack also covers the new alert. */
     assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SEND_ALERT(&w, fra_e2, UUID_C, .seq = 3, .state = "resolved");
     run(&w, 60000);
@@ -162,11 +162,11 @@ static void rows_sent_ahead_of_the_backlog_are_covered(void **state)
     deliver_all(&w);
     assert_int_equal(newest(&w)->reports_n, 3);
     assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
     world_restart(&w);
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
     world_clear(&w);
 }
 
@@ -214,7 +214,8 @@ static void the_interval_between_runs_increases(void **state)
         for (int64_t min = 1; min < apart_min[n]; min++) {
             run(&w, MS_PER_MIN);
             if (min % 15 == 0) /* Keep the ack from timing out. */
-                newest(&w)->acks.v[newest(&w)->acks.n - 1].at_mono_ms = w.now.mono_ms;
+                newest(&w)->facts.shared.acks.v[newest(&w)->facts.shared.acks.n - 1].at_mono_ms =
+                    w.now.mono_ms;
         }
         run(&w, MS_PER_MIN - 1);
         assert_int_equal(w.sent.n, sent);
@@ -258,10 +259,10 @@ static void a_new_ack_takes_effect_at_the_ack_limit(void **state)
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
     run(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
-    assert_int_equal(newest(&w)->acks.n, INCIDENT_ACKS_MAX);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, INCIDENT_ACKS_MAX);
     world_clear(&w);
 }
 
@@ -436,7 +437,7 @@ static void the_next_node_knows_what_an_ack_covers(void **state)
     relay_all(&ab, &a, &b);
     SEND_ALERT(&b, fra_e2, UUID_C, .seq = 1);
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    assert_int_equal(newest(&b)->new_alerts.n, 1);
+    assert_int_equal(newest(&b)->facts.shared.new_alerts.n, 1);
     advance(&b, 31000);
     assert_int_equal(b.sent.n, 0);
     advance_with_duty(&b, fra_e1, UUID_A, 10000);
@@ -463,11 +464,11 @@ static void a_refired_alert_stays_covered_after_a_database_loss(void **state)
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .episode = 2, .first_episode = 1);
     relay_all(&ab, &a, &b);
     assert_true(incident_has_ack(newest(&b)));
-    assert_int_equal(newest(&b)->new_alerts.n, 0);
+    assert_int_equal(newest(&b)->facts.shared.new_alerts.n, 0);
     world_restart(&b);
-    assert_int_equal(newest(&b)->new_alerts.n, 0);
+    assert_int_equal(newest(&b)->facts.shared.new_alerts.n, 0);
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 3);
-    assert_int_equal(newest(&b)->new_alerts.n, 1);
+    assert_int_equal(newest(&b)->facts.shared.new_alerts.n, 1);
     world_clear(&a);
     world_clear(&b);
 }
@@ -493,8 +494,8 @@ static void take_over(const char *config, struct world *b)
         relay_all(&ab, &a, b);
     }
     assert_non_null(strstr(last_page(&a)->body, "\"reason\":\"new_alerts:1\""));
-    assert_int_equal(newest(b)->at.run, 1);
-    assert_int_equal(newest(b)->new_alerts.rounds, 1);
+    assert_int_equal(newest(b)->facts.shared.at.run, 1);
+    assert_int_equal(newest(b)->facts.shared.new_alerts.rounds, 1);
     assert_string_equal(incident_state(newest(b)), "triggered");
     world_clear(&a);
     advance_with_duty(b, fra_e1, UUID_A, 119000);
@@ -533,9 +534,10 @@ static void an_ack_without_positions_covers_everything(void **state)
         (void)snprintf(body, sizeof(body),
                        "{\"dedup_key\":\"%s\",\"generation\":1,\"state\":\"acknowledged\","
                        "\"step\":0,\"acks\":[{\"id\":\"%s\",\"user\":\"bob\",\"at_ms\":%ld}]}",
-                       i->dedup_key, own ? "fedcba9876543210" : i->acks.v[0].id, w.now.wall_ms);
+                       i->dedup_key, own ? "fedcba9876543210" : i->facts.shared.acks.v[0].id,
+                       w.now.wall_ms);
         relay_mirror_body(&w, "g2", 1, i->id, body);
-        assert_int_equal(i->acks.n, own ? 2 : 1);
+        assert_int_equal(i->facts.shared.acks.n, own ? 2 : 1);
         SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         run(&w, 60000);
         assert_int_equal(w.sent.n, own ? 1 : 2);

@@ -158,9 +158,9 @@ static void a_link_covers_only_the_firings_of_its_own_page(void **state UNUSED)
     assert_int_equal(w.sent.n, 2);
     restart();
     acknowledge(0);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
     acknowledge(1);
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
 }
 
 static void a_page_does_not_name_an_alert_in_a_gap(void **state UNUSED)
@@ -171,7 +171,7 @@ static void a_page_does_not_name_an_alert_in_a_gap(void **state UNUSED)
     run(MS_PER_MIN);
     fire(2);
     acknowledge(1);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
 }
 
 static void the_first_page_stands_for_a_large_burst(void **state UNUSED)
@@ -182,7 +182,7 @@ static void the_first_page_stands_for_a_large_burst(void **state UNUSED)
     run(1);
     fire(ALERTS_MAX - 1);
     acknowledge(0);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
 }
 
 static void an_answer_during_a_gap_counts(void **state UNUSED)
@@ -220,7 +220,7 @@ static void the_page_of_an_ended_firing_cannot_be_answered(void **state UNUSED)
     assert_int_equal(w.sent.n, 3);
     assert_answer(&w, answer(0, "ack", ""), 409, "fired again");
     acknowledge(2);
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
 }
 
 static void a_gap_in_doubt_sends_nothing_even_across_a_restart(void **state UNUSED)
@@ -350,7 +350,7 @@ static void check_view_of(uint64_t listed)
     fire(listed + 2);
     restart();
     answer_from_view(token, a);
-    assert_int_equal(newest(&w)->new_alerts.n, 2);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 2);
     resolve(listed + 1, false);
     resolve(listed + 2, false);
     run(WINDOW_MS);

@@ -43,7 +43,7 @@ static void setup(struct world *w)
     SEND_ALERT(w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     advance_with_duty(w, fra_e1, UUID_A, RESOLVED_DELAY_MS - MS_PER_S);
     SEND_ALERT(w, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = w->now.wall_ms);
-    assert_int_equal(newest(w)->ends.gaps, 1);
+    assert_int_equal(newest(w)->facts.shared.ends.gaps, 1);
 }
 
 static void the_echo_of_an_older_node_adds_nothing(void **state UNUSED)
@@ -56,7 +56,7 @@ static void the_echo_of_an_older_node_adds_nothing(void **state UNUSED)
     relay_without_facts(&w, &w, "g2");
     assert_non_null(mirror_find(global_of_world(&w), STR("g2"), incident_id(newest(&w))));
     assert_int_equal(mirror_of(&w)->ver, version);
-    assert_int_equal(newest(&w)->ends.gaps, 1);
+    assert_int_equal(newest(&w)->facts.shared.ends.gaps, 1);
     world_clear(&w);
 }
 
@@ -71,9 +71,10 @@ static void an_older_mirror_brings_its_ack_and_its_gap(void **state UNUSED)
                .starts_ms = a.now.wall_ms);
     for (int n = 0; n < 2; n++) {
         relay_without_facts(&a, &b, "g1");
-        assert_int_equal(newest(&b)->ends.gaps, 1);
-        assert_int_equal(newest(&b)->new_alerts.n, 0);
-        assert_true(newest(&b)->acks.v[0].outlived && !newest(&b)->acks.v[0].lapsed);
+        assert_int_equal(newest(&b)->facts.shared.ends.gaps, 1);
+        assert_int_equal(newest(&b)->facts.shared.new_alerts.n, 0);
+        assert_true(newest(&b)->facts.shared.acks.v[0].outlived &&
+                    !newest(&b)->facts.shared.acks.v[0].lapsed);
     }
     world_clear(&a);
     world_clear(&b);

@@ -126,7 +126,7 @@ static void assert_incidents(struct cluster_pair *p, size_t open, size_t resolve
 
         for (const struct incident *i = incident_first(global_of_world(&p->v[node])); i != NULL;
              i = incident_next(i))
-            n[i->resolved] += strcmp(i->rule_name, "config-mismatch") == 0;
+            n[i->facts.resolved] += strcmp(i->rule_name, "config-mismatch") == 0;
         assert_int_equal(n[0], open);
         assert_int_equal(n[1], resolved);
     }

@@ -82,7 +82,7 @@ static void the_team_is_notified_once_of_its_rejected_file(void **state UNUSED)
         reload(p, node, ROOT("app"), TEAM);
     run_seconds(p, 20);
     for (int node = 0; node < 2; node++)
-        assert_true(count(&p->v[node]) == 1 && newest(&p->v[node])->resolved);
+        assert_true(count(&p->v[node]) == 1 && newest(&p->v[node])->facts.resolved);
     teardown(p);
 }
 
@@ -99,7 +99,7 @@ static void the_parent_team_is_notified_if_the_last_good_version_is_lost(void **
     }
     assert_int_equal(team_pages(p), 1);
     assert_contains(last_to(&p->v[0], "http://sre/"), "no usable earlier version");
-    assert_true(incident_first(global_of_world(&p->v[0]))->resolved);
+    assert_true(incident_first(global_of_world(&p->v[0]))->facts.resolved);
     teardown(p);
 }
 
@@ -117,7 +117,7 @@ static void a_lasting_difference_raises_an_alarm(void **state UNUSED)
     reload(p, 0, ROOT("app"), WITH_SUBTEAM);
     run_seconds(p, 20);
     for (int node = 0; node < 2; node++)
-        assert_true(count(&p->v[node]) == 1 && newest(&p->v[node])->resolved);
+        assert_true(count(&p->v[node]) == 1 && newest(&p->v[node])->facts.resolved);
     teardown(p);
 }
 
@@ -133,11 +133,11 @@ static void a_difference_holds_back_only_that_teams_change_of_owner(void **state
     reload(p, 0, ROOT("new"), WITH_SUBTEAM);
     reload(p, 1, ROOT("new"), TEAM);
     run_seconds(p, 30);
-    assert_string_equal(other->team_name, "app");
-    assert_string_equal(db->team_name, "db");
+    assert_string_equal(other->facts.shared.team_name, "app");
+    assert_string_equal(db->facts.shared.team_name, "db");
     reload(p, 1, ROOT("new"), WITH_SUBTEAM);
     run_seconds(p, 20);
-    assert_string_equal(db->team_name, "pg");
+    assert_string_equal(db->facts.shared.team_name, "pg");
     teardown(p);
 }
 

@@ -14,7 +14,7 @@ static void post_heartbeat(struct world *w, const char *name, int status)
 
 static bool is_open(struct world *w)
 {
-    return count(w) > 0 && !newest(w)->resolved;
+    return count(w) > 0 && !newest(w)->facts.resolved;
 }
 
 static void a_missed_heartbeat_opens_an_incident_until_the_next_one(void **state)

@@ -49,7 +49,7 @@ static void assert_listed(struct world *w, const char *part)
 
 static bool is_open(struct world *w, const char *title)
 {
-    return count(w) > 0 && !newest(w)->resolved && strcmp(newest(w)->title, title) == 0;
+    return count(w) > 0 && !newest(w)->facts.resolved && strcmp(newest(w)->title, title) == 0;
 }
 
 static void reload(struct world *w, const char *text)

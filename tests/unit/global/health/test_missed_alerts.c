@@ -54,11 +54,11 @@ static void each_team_gets_one_alarm_for_each_outage(void **state UNUSED)
     const struct incident *alarm = newest(&w);
 
     run(&w, 30);
-    assert_false(alarm->resolved);
+    assert_false(alarm->facts.resolved);
     w.now.wall_ms += MISSED_ALARM_MS;
     w.now.mono_ms += MISSED_ALARM_MS;
     run(&w, 5);
-    assert_true(alarm->resolved);
+    assert_true(alarm->facts.resolved);
     world_clear(&w);
 }
 

@@ -58,7 +58,7 @@ static void a_team_is_notified_a_day_ahead_during_daytime(void **state)
     assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->title, "TocsinNobodyOnCall disks 2023-11-18");
     assert_contains(w.sent.v[0].body, "\"day\":\"2023-11-17\"");
-    assert_string_equal(newest(&w)->team_name, "disks");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "disks");
     assert_int_equal(w.sent.n, 1);
     assert_contains(w.sent.v[0].body, "from Sat 18 Nov 02:00 UTC until Sat 18 Nov 03:00 UTC");
     assert_contains(w.sent.v[0].body, "This also affects team tapes.");
@@ -67,9 +67,9 @@ static void a_team_is_notified_a_day_ahead_during_daytime(void **state)
     advance(&w, 10 * MS_PER_H);
     world_restart(&w);
     advance(&w, 30 * MS_PER_H - MS_PER_MIN);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     advance(&w, MS_PER_H + 2 * MS_PER_MIN); /* The gap ends at 03:00. */
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     advance(&w, 5 * MS_PER_DAY);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
@@ -96,7 +96,7 @@ static void an_override_on_any_node_resolves_the_incident(void **state)
             "{\"user\":\"bob\",\"from\":\"2023-11-16 01:00\",\"until\":\"2023-11-16 02:30\"}");
     pair_run(p, MS_PER_MIN);
     assert_answer(&p->v[1], request, 200, "bob");
-    assert_false(newest(&p->v[0])->resolved);
+    assert_false(newest(&p->v[0])->facts.resolved);
     request =
         web(&p->v[1], "POST", "/api/v1/schedules/late/overrides", "",
             "{\"user\":\"bob\",\"from\":\"2023-11-16 02:00\",\"until\":\"2023-11-16 03:00\"}");
@@ -104,7 +104,7 @@ static void an_override_on_any_node_resolves_the_incident(void **state)
     assert_answer(&p->v[1], request, 200, "bob");
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(count(&p->v[i]), 1);
-        assert_true(newest(&p->v[i])->resolved);
+        assert_true(newest(&p->v[i])->facts.resolved);
     }
     pair_free(p);
 }
@@ -120,10 +120,10 @@ static void a_reload_opens_or_resolves_the_incident_immediately(void **state)
     reload(&w, WITH_GAP);
     advance(&w, 1);
     assert_int_equal(count(&w), 1);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     reload(&w, WITHOUT_GAP); /* Removes the schedule and one of the teams. */
     advance(&w, 1);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 

@@ -84,11 +84,11 @@ static void the_root_team_is_paged_until_the_alert_is(void **state UNUSED)
 
     world_restart(&w);
     run(&w, NO_DUTY, 2);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     assert_int_equal(overdue(&w), 1);
 
     run(&w, DUTY, 2);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     assert_int_equal(overdue(&w), 0);
     assert_int_equal(status(&w), CHECK_OK);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
@@ -180,11 +180,11 @@ static void only_complete_facts_show_that_a_page_left_out_an_alert(void **state 
         struct incident *i = start(&w, ONE_PAGE);
 
         run(&w, DUTY, 1);
-        firing_set_clear(&i->messages.v[0].firings);
-        i->messages.v[0].clock += n == COMPACTED;
-        i->messages.v[0].sent_wall_ms -= n == OLDER_PAGE;
+        firing_set_clear(&i->facts.messages.v[0].firings);
+        i->facts.messages.v[0].clock += n == COMPACTED;
+        i->facts.messages.v[0].sent_wall_ms -= n == OLDER_PAGE;
         if (n == NO_FACTS)
-            message_facts_clear(&i->messages);
+            message_facts_clear(&i->facts.messages);
         run(&w, DUTY, 20);
         assert_int_equal(overdue(&w), n == COMPLETE);
         (void)incident_request(&w, i, "ack", "{}");

@@ -198,7 +198,7 @@ static void note_length_and_count_are_limited(void **state)
         (void)snprintf(note, sizeof(note), "{\"comment\":\"%*d\"}", ACTION_TEXT_MAX, n);
         assert_answer(&w, incident_request(&w, newest(&w), "note", note), 200, "true");
     }
-    assert_int_equal(newest(&w)->actions.n, INCIDENT_ACTIONS_MAX);
+    assert_int_equal(newest(&w)->facts.actions.n, INCIDENT_ACTIONS_MAX);
     /* The timeline still has the oldest note. */
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, " 0\"");
     world_clear(&w);
@@ -227,12 +227,12 @@ static void escalating_pages_the_next_step_immediately(void **state)
             assert_true(view_contains(
                 p, i, "\"what\":\"escalated\",\"who\":\"alice\",\"text\":\"no idea\""));
             assert_string_equal(incident_state(newest(&p->v[i])), "triggered");
-            assert_int_equal(newest(&p->v[i])->at.step, 1);
+            assert_int_equal(newest(&p->v[i])->facts.shared.at.step, 1);
         }
         /* The response was lost, so the client retries. */
         (void)incident_request(&p->v[0], newest(&p->v[0]), "escalate", "{\"comment\":\"no idea\"}");
         pair_run(p, SOON_MS);
-        assert_int_equal(newest(&p->v[0])->at.step, 1);
+        assert_int_equal(newest(&p->v[0])->facts.shared.at.step, 1);
         pair_free(p);
     }
 }

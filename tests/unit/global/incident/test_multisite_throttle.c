@@ -155,9 +155,9 @@ static void the_effect_of_a_refire_on_an_ack_is_stored_immediately(void **state)
     advance(&w, 10 * MS_PER_S);
     (void)world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 3, again, "");
     (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 2, 3, again, "");
-    assert_true(newest(&w)->acks.v[0].outlived);
+    assert_true(newest(&w)->facts.shared.acks.v[0].outlived);
     world_restart(&w);
-    assert_true(newest(&w)->acks.v[0].outlived);
+    assert_true(newest(&w)->facts.shared.acks.v[0].outlived);
     world_clear(&w);
 }
 

@@ -228,7 +228,7 @@ static void a_source_that_another_edge_resolved_releases_its_target(void **state
     (void)incident_request(&w, named(&w, "Source"), "ack", "");
     assert_int_equal(inhibited(&w), 1);
     (void)world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 2, 2, resolved.p, "");
-    assert_false(named(&w, "Source")->resolved);
+    assert_false(named(&w, "Source")->facts.resolved);
     assert_released_after_a_minute(&w);
 }
 

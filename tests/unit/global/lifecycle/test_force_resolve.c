@@ -13,7 +13,7 @@ static void a_forced_resolve_is_replicated(void **state)
     assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200,
                   "true");
     relay_both_ways(&p);
-    assert_true(newest(&p.b)->resolved);
+    assert_true(newest(&p.b)->facts.resolved);
     fail_over(&p);
     assert_int_equal(p.b.sent.n, 0);
     pair_clear(&p);
@@ -86,7 +86,7 @@ static void an_alert_known_at_a_forced_resolve_stays_resolved(void **state)
                   "true");
     relay_both_ways(&p);
     assert_int_equal(count(&p.b), 1);
-    assert_true(newest(&p.b)->resolved);
+    assert_true(newest(&p.b)->facts.resolved);
     pair_clear(&p);
 }
 

@@ -15,8 +15,8 @@ static void nodes_agree_on_the_id_and_take_over_the_position(void **state)
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    assert_int_equal(newest(&p.b)->at.step, 0);
-    assert_true(newest(&p.b)->step_pages.v[0].done);
+    assert_int_equal(newest(&p.b)->facts.shared.at.step, 0);
+    assert_true(newest(&p.b)->facts.step_pages.v[0].done);
     fail_over(&p);
     assert_int_equal(p.b.sent.n, 0); /* g2 knows that the page of step 1 was accepted. */
     advance_with_duty(&p.b, fra_e1, UUID_A, 80000);
@@ -121,7 +121,7 @@ static void an_ack_returns_200_once_replicated_and_survives_failover(void **stat
     relay_both_ways(&p);
     assert_answer(&p.a, id, 200, "\"effective\":true");
     assert_true(incident_acked(newest(&p.b)));
-    assert_string_equal(newest(&p.b)->acks.v[0].user, "alice");
+    assert_string_equal(newest(&p.b)->facts.shared.acks.v[0].user, "alice");
     fail_over(&p);
     advance_with_duty(&p.b, fra_e1, UUID_A, 600000);
     assert_int_equal(p.b.sent.n, 0);
@@ -150,8 +150,8 @@ static void a_new_ack_survives_the_late_revocation_of_an_older_ack(void **state)
     assert_true(incident_acked(newest(&p.b)));
     (void)incident_request(&p.b, newest(&p.b), "ack", "");
     relay_both_ways(&p);
-    assert_int_equal(newest(&p.b)->acks.n, 2);
-    assert_true(newest(&p.b)->acks.v[0].revoked);
+    assert_int_equal(newest(&p.b)->facts.shared.acks.n, 2);
+    assert_true(newest(&p.b)->facts.shared.acks.v[0].revoked);
     assert_true(incident_acked(newest(&p.b)));
     pair_clear(&p);
 }
@@ -203,7 +203,7 @@ static void a_node_that_does_not_page_returns_421_or_503(void **state)
     assert_answer(&p.b, incident_request(&p.b, newest(&p.b), "unack", ""), 503, "https://g1:9193");
     assert_answer(&p.b, incident_request(&p.b, newest(&p.b), "resolve", ""), 503,
                   "\"node\":\"g1\"");
-    assert_int_equal(newest(&p.b)->acks.n, 0);
+    assert_int_equal(newest(&p.b)->facts.shared.acks.n, 0);
     pair_clear(&p);
 }
 
@@ -358,7 +358,7 @@ static void an_unpaged_incident_does_not_use_up_a_generation(void **state)
         pair_init(&p);
         send_episode(&p.b, fra_e1, UUID_A, 1, true);
         send_episode(&p.b, fra_e1, UUID_A, 2, false);
-        assert_true(newest(&p.b)->resolved);
+        assert_true(newest(&p.b)->facts.resolved);
         advance(&p.b, 10 * MS_PER_MIN);
         heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
         advance_with_duty(&p.a, fra_e1, UUID_A, 10 * MS_PER_MIN);
@@ -397,7 +397,7 @@ static void a_reused_generation_lists_only_its_current_sites(void **state)
         send_episode(&p.b, ams_e1, UUID_B, seq, seq == 1);
     }
     i = newest(&p.b);
-    assert_true(i->resolved);
+    assert_true(i->facts.resolved);
     assert_int_equal(i->sites.n, 2);
     advance(&p.b, 10 * MS_PER_MIN);
     send_episode(&p.b, ams_e1, UUID_B, 3, true);
@@ -634,8 +634,8 @@ static void nodes_agree_that_an_ack_covers_a_resolved_alert(void **state UNUSED)
     relay_both_ways(&p);
     BOTH(&p, .seq = 4, .fp = 2, .episode = 4, .first_episode = 2);
     assert_true(incident_acked(newest(&p.a)));
-    assert_int_equal(newest(&p.a)->new_alerts.n, 0);
-    assert_int_equal(newest(&p.b)->new_alerts.n, 0);
+    assert_int_equal(newest(&p.a)->facts.shared.new_alerts.n, 0);
+    assert_int_equal(newest(&p.b)->facts.shared.new_alerts.n, 0);
     pair_clear(&p);
 }
 
@@ -668,7 +668,7 @@ static void an_orphaned_resolved_mirror_is_purged_after_retention(void **state)
     advance(&p.b, 25 * MS_PER_H);
     assert_int_equal(count_incident_mirrors(&p.b), 1); /* As far as g2 knows, B is still firing. */
     SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
-    assert_int_equal(newest(&p.b)->at.step, 0);
+    assert_int_equal(newest(&p.b)->facts.shared.at.step, 0);
     pair_clear(&p);
 }
 
@@ -699,8 +699,8 @@ static void malformed_mirror_bodies_are_ignored(void **state)
         relay_mirror(&p.b, m);
         m->body = str_from(original);
     }
-    assert_int_equal(newest(&p.b)->acks.n, 0);
-    assert_int_equal(newest(&p.b)->at.step, -1);
+    assert_int_equal(newest(&p.b)->facts.shared.acks.n, 0);
+    assert_int_equal(newest(&p.b)->facts.shared.at.step, -1);
     assert_int_equal(mirrors_bad_body_count(global_of_world(&p.b)), ARRAY_SIZE(bodies));
     pair_clear(&p);
 }
@@ -721,7 +721,7 @@ static void a_claim_is_repeated_only_after_a_result_an_ack_or_a_timeout(void **s
         pair_init(&p);
         BOTH(&p, .seq = 1);
         relay_both_ways(&p);
-        assert_int_equal(newest(&p.b)->at.step, 0);
+        assert_int_equal(newest(&p.b)->facts.shared.at.step, 0);
         assert_null(own_mirror(&p.b));
         if (cause == RESULT) {
             deliver_all(&p.a);
@@ -767,9 +767,9 @@ static void a_claim_that_is_stored_only_in_its_mirror_survives_a_crash(void **st
     relay_both_ways(&p);
     assert_null(own_mirror(&p.b));
     world_restart(&p.b);
-    assert_int_equal(newest(&p.b)->at.step, 0);
+    assert_int_equal(newest(&p.b)->facts.shared.at.step, 0);
     assert_int_equal(newest(&p.b)->claim, CLAIM_OTHER);
-    assert_int_equal(newest(&p.b)->step_pages.n, 1);
+    assert_int_equal(newest(&p.b)->facts.step_pages.n, 1);
     pair_clear(&p);
 }
 

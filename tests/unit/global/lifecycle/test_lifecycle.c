@@ -55,7 +55,7 @@ static void an_incident_reopens_only_within_the_reopen_window(void **state)
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
         assert_int_equal(count(&w), cases[n].incidents);
         assert_int_equal(newest(&w)->generation, cases[n].incidents);
-        assert_false(newest(&w)->resolved);
+        assert_false(newest(&w)->facts.resolved);
         world_clear(&w);
     }
 }
@@ -126,7 +126,7 @@ static void a_resolved_incident_keeps_its_severity(void **state)
     deliver_all(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "root", .state = "resolved");
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"severity\":\"critical\"");
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 
@@ -165,7 +165,7 @@ static void a_batch_that_resolves_and_refires_keeps_the_incident_open(void **sta
     buf_reset(&b);
     add_row(&b, 6, 1, 5, "resolved");
     (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 6, 6, b.p, "");
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     buf_clear(&b);
     world_clear(&w);
 }
@@ -223,7 +223,7 @@ static void an_ack_does_not_cover_a_much_later_firing(void **state)
         advance(&w, 1);
         assert_int_equal(count(&w), want);
         assert_int_equal(w.sent.n, 1 + (cases[n / 2].pause_ms >= RESOLVED_DELAY_MS));
-        assert_false(newest(&w)->resolved);
+        assert_false(newest(&w)->facts.resolved);
         world_clear(&w);
     }
 }
@@ -285,9 +285,9 @@ static void an_ack_ends_when_another_edge_reports_a_long_gap(void **state)
         advance(&w, 200000);
         send_alert_at(&w, fra_e2, UUID_B, 1, false, 1699990000000);
         advance_with_duty(&w, fra_e2, UUID_B, 20000);
-        assert_true(i->resolved);
+        assert_true(i->facts.resolved);
         send_alert_at(&w, fra_e2, UUID_B, 2, true, 1699990000000 + cases[n].pause_ms);
-        assert_int_equal(i->resolved, cases[n].another);
+        assert_int_equal(i->facts.resolved, cases[n].another);
         world_clear(&w);
     }
 }
@@ -310,7 +310,7 @@ static void the_resolve_time_survives_a_restart(void **state)
         world_restart(&w);
         send_alert_at(&w, fra_e1, UUID_A, 3, true, 1699990000000 + 5 * MS_PER_MIN - !another);
         i = incident_get(global_of_world(&w), str_from(id));
-        assert_int_equal(i->resolved, another);
+        assert_int_equal(i->facts.resolved, another);
         world_clear(&w);
     }
 }
@@ -385,7 +385,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         ended_ms = w.now.wall_ms - (cases[n / 2].partitioned ? 5 * MS_PER_MIN : 0);
         send_alert_at(&w, fra_e1, UUID_A, 2, false, ended_ms);
         i = world_report(&w, UUID_A, 1)->incident;
-        assert_int_equal(i->resolved, !stale_edge_returns);
+        assert_int_equal(i->facts.resolved, !stale_edge_returns);
         advance_with_duty(&w, ams_e1, UUID_C, 10000);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, ended_ms + cases[n / 2].pause_ms);
         tick(&w);
@@ -393,7 +393,7 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         assert_int_equal(i->generation, want);
         /* In the first case, the incident reopens after its resolved notification was due. */
         assert_int_equal(pages_to(&w, "http://pager/"), n < 2 ? 2 : want);
-        assert_false(i->resolved);
+        assert_false(i->facts.resolved);
         assert_int_equal(i->sites.n, want == 1 || stale_edge_returns ? 2 : 1);
         world_clear(&w);
     }
@@ -452,7 +452,7 @@ static void a_returning_edge_does_not_page_for_a_resolved_alert(void **state)
     assert_int_equal(w.sent.n, 1);
     advance_with_duty(&w, fra_e1, UUID_A, 100000);
     send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000100000);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     for (int tens = 0; tens < 36; tens++) {
         (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
@@ -482,7 +482,7 @@ static void a_forced_resolve_lasts_until_the_next_episode(void **state)
     world_restart(&w);
     advance_with_duty(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 1);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     tick(&w);
     assert_int_equal(count(&w), 2);
@@ -523,13 +523,13 @@ static void a_silent_site_opens_an_incident_until_it_reconnects(void **state)
     assert_int_equal(pages_to(&w, "http://sre/"), 1); /* This page needs no paging duty. */
     assert_non_null(strstr(last_page(&w)->body, "TocsinSiteSilent"));
     /* The alert's incident is stale but stays open. */
-    assert_false(incident_first(global_of_world(&w))->resolved);
+    assert_false(incident_first(global_of_world(&w))->facts.resolved);
     deliver_all(&w);
     world_restart(&w);
     advance(&w, 10000);
     assert_int_equal(w.sent.n, 2);
     grant(&w, fra_e1, UUID_A);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 
@@ -580,7 +580,7 @@ static void an_expiring_certificate_opens_an_incident(void **state)
     assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
     report_cert_expiry(&w, 6 * MS_PER_DAY); /* The incident stays resolved. */
     assert_int_equal(count(&w), 2);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     report_cert_expiry(&w, MS_PER_DAY);
     assert_int_equal(count(&w), 3);
     assert_int_equal(w.sent.n, 3);
@@ -589,9 +589,9 @@ static void an_expiring_certificate_opens_an_incident(void **state)
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
     report_cert_expiry(&w, 7 * MS_PER_DAY); /* Opens the next generation. */
     assert_int_equal(count(&w), 4);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     report_cert_expiry(&w, TIME_NEVER);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 
@@ -739,7 +739,7 @@ static void a_dead_edge_does_not_prevent_a_purge(void **state)
     SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
     advance_with_duty(&w, fra_e2, UUID_B, 2 * MS_PER_MIN);
     SEND_ALERT(&w, fra_e2, UUID_B, .seq = 2, .state = "resolved");
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     w.now.wall_ms += 721 * MS_PER_H;
     advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
@@ -754,7 +754,7 @@ static void a_dead_edge_does_not_prevent_a_purge(void **state)
     assert_int_equal(count_rows(&w, GLOBAL_ROW_REPORT), 0);
     /* The crashed edge returns and reports the alert as firing. */
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 
@@ -777,7 +777,8 @@ static void the_timeline_length_is_limited(void **state)
     assert_true(newest(&w)->timeline.n <= TIMELINE_MAX);
     assert_true(newest(&w)->timeline.n > TIMELINE_MAX - 20);
     assert_true(omitted_entries(newest(&w)) > 0);
-    assert_true(newest(&w)->acks.n <= INCIDENT_ACKS_MAX); /* Revoked acks were evicted. */
+    assert_true(newest(&w)->facts.shared.acks.n <=
+                INCIDENT_ACKS_MAX); /* Revoked acks were evicted. */
     assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_true(incident_acked(newest(&w)));
     world_clear(&w);
@@ -906,7 +907,7 @@ static void a_replacement_edge_resolves_an_earlier_firing(void **state UNUSED)
                               "\"starts_at_ms\":1700000040000,\"ends_at_ms\":1700000050000}",
                               ""),
                   200, "cursor");
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_clear(&w);
 }
 

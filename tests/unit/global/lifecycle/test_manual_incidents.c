@@ -103,7 +103,7 @@ static void a_team_is_paged_by_its_policy_until_a_resolve(void **state UNUSED)
     assert_int_equal(world_metric(&w, "tocsin_global_manual_incidents_open"), 0);
     world_restart(&w);
     run(&w, 10 * MS_PER_MIN);
-    assert_true(manual(&w)->resolved);
+    assert_true(manual(&w)->facts.resolved);
     assert_int_equal(pages_to(&w, PAGER), 1);
     world_clear(&w);
 }
@@ -189,7 +189,7 @@ static void a_reload_does_not_move_an_incident_that_was_created_for_a_team(void 
     in.global_config = world_config(&w);
     world_step(&w, &in);
     run(&w, 2 * MS_PER_MIN);
-    assert_string_equal(manual(&w)->team_name, "plat");
+    assert_string_equal(manual(&w)->facts.shared.team_name, "plat");
     assert_int_equal(pages_to(&w, LEAD), 1);
     world_clear(&w);
 }
@@ -446,7 +446,7 @@ static void one_node_pages_and_either_node_resolves(void **state UNUSED)
         assert_null(strstr(shown(other), "possible duplicate"));
         assert_answer(other, incident_request(other, manual(other), "resolve", ""), 200, "true");
         run_pair(p, 10 * MS_PER_MIN);
-        assert_true(manual(first)->resolved);
+        assert_true(manual(first)->facts.resolved);
         assert_int_equal(pair_pages(p, PAGER), 1);
         pair_free(p);
     }
@@ -478,7 +478,7 @@ static void the_other_node_continues_when_the_creator_dies(void **state UNUSED)
             rows_drop(&creator->disk);
         pair_start(p, n & 1, "b007b007b007b00a", false);
         run_pair(p, 5 * MS_PER_MIN);
-        assert_true(manual(creator)->resolved);
+        assert_true(manual(creator)->facts.resolved);
         assert_int_equal(pair_pages(p, PAGER) + pair_pages(p, LEAD), 1);
         pair_free(p);
     }
@@ -495,7 +495,7 @@ static void the_other_node_returns_the_incident_after_a_database_loss(void **sta
         rows_drop(&p->v[n].disk);
         pair_start(p, n, "b007b007b007b00a", false);
         run_pair(p, 125 * MS_PER_S);
-        assert_false(manual(&p->v[n])->resolved);
+        assert_false(manual(&p->v[n])->facts.resolved);
         assert_int_equal(pair_pages(p, PUSH), 1);
         assert_int_equal(pair_pages(p, CALL), 1);
         assert_int_equal(pair_pages(p, PAGER), 1);

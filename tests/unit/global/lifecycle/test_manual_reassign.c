@@ -82,7 +82,7 @@ static void the_first_step_of_the_new_team_is_due(void **state)
         assert_int_equal(pages_to(g1, "http://disks/"), 1);
         assert_int_equal(p->v[1].sent.n, 0);
         for (int i = 0; i < 2; i++) {
-            assert_string_equal(newest(&p->v[i])->team_name, "storage");
+            assert_string_equal(newest(&p->v[i])->facts.shared.team_name, "storage");
             assert_string_equal(incident_state(newest(&p->v[i])), "triggered");
             assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
                           "\"text\":\"team storage: full disk\"");
@@ -117,7 +117,7 @@ static void a_reassignment_survives_a_restart_and_a_reload(void **state)
     in.global_config = world_config(&w);
     world_step(&w, &in);
     tick(&w);
-    assert_string_equal(newest(&w)->team_name, "quiet");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "quiet");
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "the incident was reassigned manually");
     assert_int_equal(pages_to(&w, "http://one/"), 1);
@@ -210,7 +210,7 @@ static void the_assignment_of_an_older_release_begins_no_run(void **state UNUSED
 
     (void)reassign_as(g2, "bob", "{\"user\":\"bob\"}");
     assert_int_equal(decision_of(global_of_world(g2), newest(g2)).next.cause, CAUSE_ASSIGNED);
-    newest(g2)->actions.v[0].begins_run = false;
+    newest(g2)->facts.actions.v[0].begins_run = false;
     assert_int_equal(decision_of(global_of_world(g2), newest(g2)).next.cause, CAUSE_POLICY);
     pair_free(p);
 }
@@ -257,8 +257,8 @@ static void a_returning_node_learns_that_the_acker_was_paged(void **state)
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 2);
     p->partitioned = false;
     run_with_duty(p, 20 * MS_PER_S);
-    here = &newest(&p->v[0])->at;
-    there = &newest(&p->v[1])->at;
+    here = &newest(&p->v[0])->facts.shared.at;
+    there = &newest(&p->v[1])->facts.shared.at;
     assert_true(here->to_acker && there->to_acker);
     assert_int_equal(there->step, here->step);
     pair_free(p);
@@ -277,7 +277,7 @@ static void concurrent_reassignments_converge(void **state)
     run_with_duty(p, MS_PER_MIN);
     for (int i = 0; i < 2; i++) {
         /* The reassignment on g2 wins. */
-        assert_string_equal(newest(&p->v[i])->team_name, "storage");
+        assert_string_equal(newest(&p->v[i])->facts.shared.team_name, "storage");
         assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
                       "team root");
         assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,

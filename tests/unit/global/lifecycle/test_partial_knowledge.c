@@ -60,7 +60,7 @@ static void a_start_time_in_the_future_does_not_open_a_second_incident(void **st
     resolve_at(&w, fra_e1, UUID_A, w.now.wall_ms);
     resolve_at(&w, fra_e2, UUID_B, w.now.wall_ms);
     assert_int_equal(count(&w), 1);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
@@ -88,7 +88,7 @@ static void a_late_resolve_at_another_node_applies_only_to_earlier_firings(void 
         advance(&b, 100 * MS_PER_S);
         resolve_at(&a, ams_e1, UUID_A, ends_ms);
         relay_mirror(&b, own_mirror(&a));
-        assert_int_equal(world_report(&b, UUID_B, 1)->incident->resolved, !refired);
+        assert_int_equal(world_report(&b, UUID_B, 1)->incident->facts.resolved, !refired);
         if (!refired) /* A third node may learn of the resolve only from g2. */
             assert_int_equal(world_report(&b, UUID_B, 1)->incident->ended_wall_ms, ends_ms);
         world_clear(&a);
@@ -137,7 +137,8 @@ static void a_node_without_paging_duty_replicates_that_it_reopened(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "quiet");
     advance(&w, 20 * MS_PER_S);
-    assert_int_equal(incident_of_alert(&w)->at.run, 0); /* A short gap begins no run (M4). */
+    assert_int_equal(incident_of_alert(&w)->facts.shared.at.run,
+                     0); /* A short gap begins no run (M4). */
     assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"triggered\"")));
     world_clear(&w);
 }
@@ -260,7 +261,7 @@ static void a_forced_resolve_ends_when_its_alert_resolves(void **state UNUSED)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true,\"comment\":\"fixed\"}");
-    assert_true(newest(&w)->forced);
+    assert_true(newest(&w)->facts.shared.forced);
     resolve_at(&w, fra_e1, UUID_A, w.now.wall_ms);
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1, .first_seen_ms = w.now.wall_ms);

@@ -52,14 +52,14 @@ static void the_owner_follows_the_configuration(void **state)
     assert_int_equal(newest(&w)->reports_n, 2);
     reload(&w, RENAMED);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
-    assert_string_equal(newest(&w)->team_name, "base");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "base");
     assert_string_equal(newest(&w)->id, id);
     deliver_all(&w);
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);
     assert_int_equal(count(&w), 1);
-    assert_string_equal(newest(&w)->team_name, "base");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "base");
     assert_int_equal(w.sent.n, 3);
     world_clear(&w);
 }
@@ -99,10 +99,10 @@ static void a_renamed_team_is_not_paged_again(void **state)
             deliver_all(&w);
         }
         sent = w.sent.n;
-        at = newest(&w)->at;
+        at = newest(&w)->facts.shared.at;
         reload(&w, TEAM_DEFAULT("base", "pager", "lead"));
-        assert_string_equal(newest(&w)->team_name, "base");
-        assert_memory_equal(&newest(&w)->at, &at, sizeof(at));
+        assert_string_equal(newest(&w)->facts.shared.team_name, "base");
+        assert_memory_equal(&newest(&w)->facts.shared.at, &at, sizeof(at));
         assert_int_equal(w.sent.n, sent);
         while (w.sent.n == sent)
             advance_with_duty(&w, fra_e1, UUID_A, 10000);
@@ -134,7 +134,7 @@ static void an_incident_reopens_after_its_team_is_renamed(void **state)
         advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         assert_int_equal(count(&w), 1);
         assert_int_equal(w.sent.n, 1);
-        assert_string_equal(newest(&w)->team_name, "base");
+        assert_string_equal(newest(&w)->facts.shared.team_name, "base");
         world_clear(&w);
     }
 }
@@ -163,7 +163,7 @@ static void a_new_owner_pages_only_new_recipients(void **state)
     grant(&w, fra_e1, UUID_A);
     /* Revert to the first team, whose recipients were all notified. */
     reload(&w, TEAM_DEFAULT("plat", "pager", "lead"));
-    assert_string_equal(newest(&w)->team_name, "plat");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "plat");
     assert_int_equal(w.sent.n, 6);
     world_clear(&w);
 }
@@ -189,7 +189,7 @@ static void an_owner_that_regains_the_incident_is_paged_again(void **state)
         advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     }
     deliver_all(&w);
-    assert_string_equal(newest(&w)->team_name, "root");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "root");
     pages_before = pages_to(&w, "http://pager/");
     reload(&w, TEAM_DEFAULT("plat", "pager", "lead"));
     assert_int_equal(pages_to(&w, "http://pager/"),
@@ -199,7 +199,7 @@ static void an_owner_that_regains_the_incident_is_paged_again(void **state)
         advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     }
     assert_int_equal(pages_to(&w, "http://pager/"), pages_before + 1);
-    assert_int_equal(newest(&w)->at.phase, 0);
+    assert_int_equal(newest(&w)->facts.shared.at.phase, 0);
     world_clear(&w);
 }
 
@@ -324,7 +324,7 @@ static void an_ack_survives_an_owner_change(void **state)
     (void)incident_request(&w, newest(&w), "ack", "");
     reload(&w, FIXED);
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
-    assert_string_equal(newest(&w)->team_name, "plat");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "plat");
     assert_int_equal(w.sent.n, 1);
     (void)incident_request(&w, newest(&w), "unack", "");
     tick(&w);
@@ -354,12 +354,12 @@ static void no_two_pages_have_the_same_key(void **state)
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 2; n++) {
-        while (newest(&w)->at.phase == 0) {
+        while (newest(&w)->facts.shared.at.phase == 0) {
             deliver_all(&w);
             advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         }
         reload(&w, RENAMED);
-        assert_int_equal(newest(&w)->at.phase, n);
+        assert_int_equal(newest(&w)->facts.shared.at.phase, n);
     }
     assert_no_key_twice(&w);
     world_clear(&w);
@@ -377,7 +377,7 @@ static void round_numbers_continue_after_roots_rounds(void **state)
         grant(&w, fra_e1, UUID_A);
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         for (int pass = 0; pass < 2; pass++) {
-            while (newest(&w)->at.phase == 0) {
+            while (newest(&w)->facts.shared.at.phase == 0) {
                 deliver_all(&w);
                 advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
             }
@@ -421,7 +421,7 @@ static void an_incident_with_several_owners_goes_to_their_ancestor(void **state)
     deliver_all(&w);
     assert_int_equal(count(&w), 1);
     reload(&w, split);
-    assert_string_equal(newest(&w)->team_name, "plat");
+    assert_string_equal(newest(&w)->facts.shared.team_name, "plat");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 1, .episode = 3, .team = "x");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
@@ -448,7 +448,7 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     pair_run(p, MS_PER_S);
     reload(&p->v[0], FIXED GLOBALS);
     pair_run(p, 5 * MS_PER_S);
-    assert_string_equal(newest(&p->v[0])->team_name, "root");
+    assert_string_equal(newest(&p->v[0])->facts.shared.team_name, "root");
     assert_answer(&p->v[0], incident_request(&p->v[0], newest(&p->v[0]), "", ""), 200,
                   "not all global nodes");
     reload(&p->v[1], FIXED GLOBALS);
@@ -457,9 +457,9 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     assert_int_equal(pages_to(&p->v[0], "http://pager/"), 1);
     deliver_all(&p->v[0]);
     pair_run(p, MS_PER_S);
-    assert_string_equal(newest(&p->v[1])->team_name, "plat");
-    assert_int_equal(newest(&p->v[1])->at.step, 0);
-    assert_true(newest(&p->v[1])->step_pages.v[0].done);
+    assert_string_equal(newest(&p->v[1])->facts.shared.team_name, "plat");
+    assert_int_equal(newest(&p->v[1])->facts.shared.at.step, 0);
+    assert_true(newest(&p->v[1])->facts.step_pages.v[0].done);
     assert_int_equal(p->v[1].sent.n, 0);
     PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(count(&p->v[0]), 1);
@@ -488,7 +488,7 @@ static void a_step_during_a_rolling_rename_pages_the_team(void **state)
         pair_run(p, 10 * MS_PER_S);
         pair_grant_duty(p);
     }
-    assert_string_equal(newest(w)->team_name, "plat");
+    assert_string_equal(newest(w)->facts.shared.team_name, "plat");
     assert_int_equal(pages_to(w, "http://lead/"), 1);
     assert_int_equal(w->sent.n, 4);
     pair_free(p);
@@ -519,7 +519,7 @@ static void another_nodes_configuration_does_not_cancel_a_page(void **state)
         }
         if (escalate_pager(global_of_world(w), newest(w), &winner) == PAGER_SELF) {
             assert_false(w->sent.v[0].cancelled);
-            assert_false(newest(w)->step_pages.v[0].failed);
+            assert_false(newest(w)->facts.step_pages.v[0].failed);
             assert_int_equal(w->sent.n, 1);
             assert_int_equal(other->sent.n, 0);
             checked++;
@@ -559,7 +559,8 @@ static void only_one_node_pages_when_each_reaches_a_different_site(void **state)
             grant(&p->v[0], fra_e1, UUID_A);
             grant(&p->v[1], ams_e1, UUID_B);
         }
-        steps = newest(&p->v[0])->at.round * 2U + (unsigned)newest(&p->v[0])->at.step + 1;
+        steps = newest(&p->v[0])->facts.shared.at.round * 2U +
+                (unsigned)newest(&p->v[0])->facts.shared.at.step + 1;
         assert_int_equal(steps, 3);
         for (int k = 0; k < 2; k++) {
             for (size_t s = 0; s < p->v[k].sent.n; s++)

@@ -44,7 +44,7 @@ static void a_resolve_survives_if_one_node_remembers_it(void **state)
         SEND_ALERT(&g2, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         relay(&back, &g2, &again, fra_e1, UUID_A);
         send_stale_row(&again, cases[n].more);
-        assert_int_equal(count(&again) > 0 && !newest(&again)->resolved, cases[n].opens);
+        assert_int_equal(count(&again) > 0 && !newest(&again)->facts.resolved, cases[n].opens);
         world_clear(&g1);
         world_clear(&g2);
         world_clear(&again);
@@ -125,7 +125,7 @@ static void force_resolve(struct world *w)
 {
     deliver_all(w);
     (void)incident_request(w, newest(w), "resolve", "{\"force\":true}");
-    assert_true(newest(w)->forced);
+    assert_true(newest(w)->facts.shared.forced);
 }
 
 static void a_forced_resolve_survives_the_restore_of_the_edge(void **state)

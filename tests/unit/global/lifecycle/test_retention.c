@@ -109,11 +109,11 @@ static void resolved_alerts_leave_an_open_incident_after_the_retention(void **st
     (void)incident_request(&w, i, "ack", "");
     assert_int_equal(i->reports_n, PODS);
     send_pod(&w, &seq, PODS + 1, true);
-    pages = i->messages.n;
+    pages = i->facts.messages.n;
     advance_with_duty(&w, fra_e1, UUID_A, 16 * MS_PER_MIN);
     assert_int_equal(i->reports_n, 2);
     assert_true(incident_acked(i));
-    assert_int_equal(i->messages.n, pages);
+    assert_int_equal(i->facts.messages.n, pages);
     world_restart(&w);
     assert_int_equal(report_count(global_of_world(&w)), 2);
     world_clear(&w);
@@ -133,14 +133,14 @@ static void repeated_acks_keep_the_mirror_small(void **state)
         if (fp >= ALERTS)
             (void)incident_request(&w, newest(&w), "ack", "");
     }
-    assert_int_equal(newest(&w)->acks.n, ACKS);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, ACKS);
     assert_contains(mirror_of(&w, newest(&w))->body.p, "\"log\":");
     assert_in_range(mirror_of(&w, newest(&w))->body.n, 1, MIRROR_BODY_MAX / 4);
     world_restart(&w);
     assert_true(incident_acked(newest(&w)));
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
     send_pod(&w, &seq, ALERTS + ACKS, false);
-    assert_int_equal(newest(&w)->new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
     world_clear(&w);
 }
 

@@ -175,7 +175,8 @@ static void rows_are_written_as_they_were_read(void **state)
     }
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(1, one), MINIMAL_ROW("1"));
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, two), full);
-    facts_page_in_doubt(&newest(&w)->step_pages.v[2]); /* This flag is replicated but not stored. */
+    facts_page_in_doubt(
+        &newest(&w)->facts.step_pages.v[2]); /* This flag is replicated but not stored. */
     o = rewrite_rows(&w);
     assert_written(&o, GLOBAL_ROW_STREAM, UUID_A, STREAM_ROW);
     for (size_t n = 0; n < ARRAY_SIZE(reports); n++) {

@@ -102,7 +102,7 @@ static void acknowledged_outage(uint64_t fp)
     assert_int_equal(PAGES, pages + 1);
     act("ack", "");
     report(fp, false, "");
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     run(MS_PER_MIN);
 }
 
@@ -149,7 +149,7 @@ static void a_silenced_alert_that_flaps_fills_no_gap(void **state UNUSED)
         report(1, false, "");
         run(10 * MS_PER_S);
         fire(1, SILENCED);
-        assert_true(newest(&w)->resolved);
+        assert_true(newest(&w)->facts.resolved);
         run(MS_PER_MIN);
     }
     run(MS_PER_MIN);
@@ -163,7 +163,7 @@ static void a_silence_by_itself_only_pauses_the_run(void **state UNUSED)
     run(MS_PER_MIN);
     report(2, true, SILENCED);
     run(2 * WINDOW_MS);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     report(2, false, "");
     run(MS_PER_MIN);
     assert_int_equal(RESOLVES, 1);
@@ -174,7 +174,7 @@ static void an_alert_in_group_wait_keeps_the_incident_open(void **state UNUSED)
     fire(2, "");
     fire(3, "muted:group_wait");
     report(2, false, "");
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
 }
 
 static void answer_many(const char *verb, const char *body)
@@ -189,11 +189,11 @@ static void answer_many(const char *verb, const char *body)
     for (uint64_t fp = 1; fp <= MANY; fp += 2)
         report(fp, true, "");
     restart();
-    assert_int_equal(newest(&w)->new_alerts.n, MANY / 2);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, MANY / 2);
     run(MS_PER_MIN);
     assert_int_equal(PAGES, 2);
     act("ack", "");
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
 }
 
 static void the_cursors_of_an_acknowledgement_leave_out_silenced_alerts(void **state UNUSED)
@@ -231,12 +231,12 @@ static void a_request_for_a_silenced_alert_outlasts_another_alert(void **state U
     assert_int_equal(PAGES, 1);
     fire(2, "");
     report(2, false, "");
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
 }
 
 static void a_requested_page_for_another_alert_leaves_out_the_silenced_one(void **state UNUSED)
 {
-    const struct message_facts *messages = &newest(&w)->messages;
+    const struct message_facts *messages = &newest(&w)->facts.messages;
 
     fire(2, "");
     act("escalate", "");
@@ -279,7 +279,7 @@ static void a_peer_follows_the_resolve_and_still_pages(void **state UNUSED)
     (void)incident_action_as(&p.a, "ann", "ack");
     SEND_ALERT(&p.a, fra_e2, UUID_B, .seq = 2, .fp = 2, .state = "resolved");
     relay_both_ways(&p);
-    assert_true(newest(&p.b)->resolved);
+    assert_true(newest(&p.b)->facts.resolved);
     fail_over(&p);
     assert_int_equal(pages_to(&p.b, "http://pager/"), 0);
     SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2);

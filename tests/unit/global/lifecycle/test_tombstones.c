@@ -104,7 +104,7 @@ static void a_tombstone_resolves_a_manual_incident_for_90_days(void **state UNUS
     replicate(&g2, &g1);
     assert_int_equal(count(&g1), 0);
     replicate(&g1, &g2);
-    assert_true(incident_get(world_global(&g2), str_from(id))->resolved);
+    assert_true(incident_get(world_global(&g2), str_from(id))->facts.resolved);
     replicate(&g2, &g1);
     pass_time(31 * MS_PER_DAY);
     assert_null(mirror_find(world_global(&g1), STR("g1"), str_from(id)));
@@ -197,7 +197,7 @@ static void an_edge_that_returns_with_the_node_has_time_to_catch_up(void **state
     const struct incident *i = return_after(7 * MS_PER_DAY, ",\"up_ms\":900");
 
     run_with_both_edges(5);
-    assert_true(i->resolved);
+    assert_true(i->facts.resolved);
     assert_int_equal(pages_to(&g1, "http://pager/"), 1);
     run_with_both_edges(2);
     assert_int_equal(pages_to(&g1, "http://pager/"), 2);
@@ -228,12 +228,12 @@ static void an_alert_that_fires_again_after_a_power_cut_pages_immediately(void *
 
 static void a_returning_node_trusts_an_edge_that_kept_running(void **state UNUSED)
 {
-    assert_false(return_after(7 * MS_PER_DAY, ",\"up_ms\":900000")->resolved);
+    assert_false(return_after(7 * MS_PER_DAY, ",\"up_ms\":900000")->facts.resolved);
 }
 
 static void a_short_restart_of_both_overrides_no_report(void **state UNUSED)
 {
-    assert_false(return_after(10 * MS_PER_S, ",\"up_ms\":900")->resolved);
+    assert_false(return_after(10 * MS_PER_S, ",\"up_ms\":900")->facts.resolved);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -46,7 +46,7 @@ static void a_failed_transaction_rejects_and_undoes_every_change(void **state UN
     world_fail(&w, STORE_FULL);
     for (size_t n = 0; n < ARRAY_SIZE(requests); n++)
         assert_answer(&w, requests[n], 503, "not_stored");
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     assert_false(incident_acked(newest(&w)));
     assert_int_equal(active_silences(&w), 0);
     assert_int_equal(pending_writes_count(global_of_world(&w)), 0);
@@ -80,9 +80,9 @@ static void the_change_of_a_disconnected_client_is_still_undone(void **state UNU
     begin(&w);
     gone.request_id = incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
     world_step(&w, &gone);
-    assert_true(newest(&w)->resolved);
+    assert_true(newest(&w)->facts.resolved);
     world_fail(&w, STORE_FULL);
-    assert_false(newest(&w)->resolved);
+    assert_false(newest(&w)->facts.resolved);
     assert_int_equal(world_status(&w, gone.request_id), 0);
     world_clear(&w);
 }

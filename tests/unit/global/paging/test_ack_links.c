@@ -92,7 +92,7 @@ static void a_key_can_view_and_acknowledge_its_incident(void **state UNUSED)
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200,
                   "\"you\":\"bob_b\",\"by_link\":true");
     assert_true(w.answers.v[w.answers.n - 1].uncached);
-    assert_int_equal(newest(&w)->acks.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 0);
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", "{\"comment\":\"on it\"}"), 200,
                   "true");
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, "\"acked_by\":\"bob_b\"");
@@ -139,7 +139,7 @@ static void invalid_keys_are_rejected(void **state UNUSED)
                     "teams: [{name: root, escalation_policy: p}]\n";
     world_restart(&w);
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "user bob_b was removed");
-    assert_int_equal(incident_get(global_of_world(&w), str_from(id))->acks.n, 0);
+    assert_int_equal(incident_get(global_of_world(&w), str_from(id))->facts.shared.acks.n, 0);
     world_clear(&w);
 }
 
@@ -164,7 +164,7 @@ static void invalid_keys_are_rate_limited(void **state UNUSED)
     key[strcspn(key, "-") - 1] ^= 1;
     advance(&w, MS_PER_MIN);
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "incomplete");
-    assert_int_equal(newest(&w)->acks.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 0);
     world_clear(&w);
 }
 

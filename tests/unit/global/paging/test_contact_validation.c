@@ -41,7 +41,7 @@ static void assert_opted_out(struct world *w, bool stopped)
     assert_answer(w, web(w, "GET", "/api/v1/oncall", "", ""), 200,
                   stopped ? STOPPED : "\"users\":[\"ann\"]}");
     for (i = incident_first(global_of_world(w)); i != NULL; i = incident_next(i))
-        open += !i->resolved && strcmp(i->title, "TocsinContactUnreachable ann") == 0;
+        open += !i->facts.resolved && strcmp(i->title, "TocsinContactUnreachable ann") == 0;
     assert_int_equal(open, stopped);
 }
 

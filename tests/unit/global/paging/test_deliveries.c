@@ -522,8 +522,8 @@ static void the_number_of_delivery_records_is_limited(void **state)
             &(struct page_outcome){str_from(key), "bob/sms", reason_of(REASON_STEP)},
             REPORTED_UNDELIVERED, w.now);
     }
-    assert_int_equal(newest(&w)->deliveries.n, DELIVERIES_MAX);
-    assert_int_equal(newest(&w)->deliveries.v[0].order, 2);
+    assert_int_equal(newest(&w)->facts.deliveries.n, DELIVERIES_MAX);
+    assert_int_equal(newest(&w)->facts.deliveries.v[0].order, 2);
     world_clear(&w);
 }
 
@@ -636,8 +636,8 @@ static void a_page_to_a_person_who_went_off_call_does_not_count(void **state)
             page++;
         report(&w, page, cases[n].status);
         run_seconds(&w, 35);
-        assert_int_equal(newest(&w)->at.step, cases[n].step);
-        assert_int_equal(newest(&w)->at.phase, cases[n].phase);
+        assert_int_equal(newest(&w)->facts.shared.at.step, cases[n].step);
+        assert_int_equal(newest(&w)->facts.shared.at.phase, cases[n].phase);
         world_clear(&w);
     }
 }

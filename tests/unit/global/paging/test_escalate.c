@@ -37,11 +37,11 @@ static void escalation_runs_all_steps_and_rounds_then_pages_root(void **state)
     deliver_all(&w);
     /* The policy is exhausted, so root's policy repeats indefinitely. */
     advance_with_duty(&w, fra_e1, UUID_A, 180000);
-    assert_int_equal(newest(&w)->at.phase, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.phase, 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 3);
     deliver_all(&w);
     advance_with_duty(&w, fra_e1, UUID_A, 900000);
-    assert_true(newest(&w)->at.round >= 2);
+    assert_true(newest(&w)->facts.shared.at.round >= 2);
     assert_null(newest(&w)->terminal);
     world_clear(&w);
 }
@@ -228,7 +228,7 @@ static void an_ack_stops_escalation_until_it_times_out(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, 1000); /* The ack_timeout expires. */
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
-    assert_int_equal(newest(&w)->acks.v[0].revoked, true);
+    assert_int_equal(newest(&w)->facts.shared.acks.v[0].revoked, true);
     world_clear(&w);
 }
 
@@ -467,7 +467,7 @@ static void the_takeover_flag_carries_over_an_empty_step(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     advance(&w, 0);
-    assert_int_equal(newest(&w)->at.step, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.step, 1);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"takeover\""));
     world_clear(&w);
 }

@@ -489,7 +489,7 @@ static void another_node_sends_the_resolved_notification(void **state)
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 3; n++)
         relay(&ab, &a, &b, fra_e1, UUID_A);
-    assert_int_equal(newest(&b)->paged.n, 4);
+    assert_int_equal(newest(&b)->facts.paged.n, 4);
     SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&b, WINDOW_MS + 5 * MS_PER_MIN);
     assert_int_equal(count_messages(&b, "http://pd/", RESOLVE), 1);
@@ -609,7 +609,7 @@ static void follow_g1(struct world *a, struct world *b)
     advance(b, MS_PER_MIN);
     heartbeat_with_holder(b, fra_e1, UUID_A, "g1", "");
     SEND_ALERT(b, fra_e1, UUID_A, .seq = 1);
-    if (newest(a)->resolved)
+    if (newest(a)->facts.resolved)
         SEND_ALERT(b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     for (int n = 0; n < 3; n++)
         relay(&ab, a, b, fra_e1, UUID_A);

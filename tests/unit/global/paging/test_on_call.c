@@ -105,7 +105,7 @@ static void only_the_last_overdue_reminder_is_sent(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_contains(last_page(&w)->body, "\"reason\":\"step:reminder:2\"");
-    VEC_EACH (&newest(&w)->step_pages, const struct step_page, page)
+    VEC_EACH (&newest(&w)->facts.step_pages, const struct step_page, page)
         done += page->done;
     assert_int_equal(done, 1);
     deliver_all(&w);
@@ -125,7 +125,7 @@ static void reminders_do_not_delay_the_next_step(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_after(&w, 0, SEND_ANSWERED, 404, 0);
     advance_with_duty(&w, fra_e1, UUID_A, 31 * MS_PER_S);
-    assert_int_equal(newest(&w)->at.round, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.round, 1);
     world_clear(&w);
 }
 
@@ -196,7 +196,7 @@ static void a_step_with_no_one_on_call_is_skipped_immediately(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     advance(&w, 0);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
-    assert_int_equal(newest(&w)->at.step, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.step, 1);
     world_clear(&w);
 }
 
@@ -209,9 +209,9 @@ static void a_round_with_no_one_on_call_waits_before_repeating(void **state)
           TEAM("{notify: [{schedule: late}], delay: 1h}, {notify: [{schedule: late}], delay: 1h}"));
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     advance_with_duty(&w, fra_e1, UUID_A, 29 * MS_PER_S);
-    assert_int_equal(newest(&w)->at.round, 0);
+    assert_int_equal(newest(&w)->facts.shared.at.round, 0);
     advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_S);
-    assert_int_equal(newest(&w)->at.round, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.round, 1);
     assert_int_equal(w.sent.n, 0);
     advance_with_duty(&w, fra_e1, UUID_A, 7 * MS_PER_MIN); /* Bob's shift has begun. */
     /* The alert has waited for so long that Bob also receives the alarm about it. */

@@ -124,7 +124,7 @@ static void a_page_is_retried_until_accepted(void **state)
     deliver(&w, 2, SEND_ANSWERED, 200);
     advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(w.sent.n, 3);
-    assert_true(newest(&w)->step_pages.v[0].done);
+    assert_true(newest(&w)->facts.step_pages.v[0].done);
     world_clear(&w);
 }
 
@@ -254,7 +254,7 @@ static void the_next_step_follows_soon_if_all_pages_are_rejected(void **state)
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_ANSWERED, 400);
-    assert_true(newest(&w)->step_pages.v[0].failed);
+    assert_true(newest(&w)->facts.step_pages.v[0].failed);
     advance_with_duty(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
@@ -274,8 +274,8 @@ static void one_integration_of_a_receiver_is_enough(void **state)
         assert_int_equal(w.sent.n, 2);
         deliver(&w, 0, SEND_ANSWERED, answers[n][0]);
         deliver(&w, 1, SEND_ANSWERED, answers[n][1]);
-        assert_true(newest(&w)->step_pages.v[0].done);
-        assert_false(newest(&w)->step_pages.v[0].failed);
+        assert_true(newest(&w)->facts.step_pages.v[0].done);
+        assert_false(newest(&w)->facts.step_pages.v[0].failed);
         world_clear(&w);
     }
 }
@@ -303,7 +303,7 @@ static void an_integration_that_has_accepted_is_not_paged_again(void **state)
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_int_equal(pages_to(&w, "http://two/"), 3);
     deliver(&w, 3, SEND_ANSWERED, 200);
-    assert_true(newest(&w)->step_pages.v[0].done);
+    assert_true(newest(&w)->facts.step_pages.v[0].done);
     world_clear(&w);
 }
 
@@ -507,7 +507,7 @@ static void a_reload_does_not_confuse_integrations(void **state)
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .team = "quiet", .episode = 5);
         assert_int_equal(pages_to(&w, "http://two/"), 3);
         assert_non_null(strstr(last_page(&w)->body, "ambiguous_send"));
-        assert_false(newest(&w)->step_pages.v[0].done);
+        assert_false(newest(&w)->facts.step_pages.v[0].done);
         world_clear(&w);
     }
 }
@@ -530,7 +530,7 @@ static void a_page_that_cannot_be_built_fails_immediately(void **state)
         "secondary}]}]}\n");
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-    assert_true(newest(&w)->step_pages.v[0].failed);
+    assert_true(newest(&w)->facts.step_pages.v[0].failed);
     advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
@@ -551,7 +551,7 @@ static void a_page_waits_for_a_missing_secret_file(void **state)
         "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: 30m}]}]\n");
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-    assert_false(newest(&w)->step_pages.v[0].failed);
+    assert_false(newest(&w)->facts.step_pages.v[0].failed);
     assert_int_equal(w.sent.n, 0);
     in.files = secret_files_new(&f, 1);
     world_step(&w, &in);

@@ -194,11 +194,11 @@ static void a_request_is_replicated_as_a_pending_page(void **state)
     p->partitioned = true;
     (void)incident_request(&p->v[1], i, "responders", "{\"team\":\"storage\"}");
     pair_run(p, 4 * MS_PER_S);
-    assert_null(
-        step_page_find(&i->step_pages, STR("ann/push"), &(struct reason){.text = "responder:2"}));
+    assert_null(step_page_find(&i->facts.step_pages, STR("ann/push"),
+                               &(struct reason){.text = "responder:2"}));
     pair_run(p, 2 * MS_PER_S);
-    assert_non_null(
-        step_page_find(&i->step_pages, STR("ann/push"), &(struct reason){.text = "responder:2"}));
+    assert_non_null(step_page_find(&i->facts.step_pages, STR("ann/push"),
+                                   &(struct reason){.text = "responder:2"}));
     assert_int_equal(p->v[1].sent.n, 0);
     p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);
@@ -240,7 +240,7 @@ static void a_request_survives_a_network_partition(void **state)
     p->partitioned = true;
     (void)incident_request(&p->v[1], newest(&p->v[1]), "responders", "{\"user\":\"ann\"}");
     run_with_duty(p, 4 * MS_PER_MIN);
-    assert_int_equal(i->at.step, 1);
+    assert_int_equal(i->facts.shared.at.step, 1);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 0);
     p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);

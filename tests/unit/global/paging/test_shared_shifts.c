@@ -220,7 +220,7 @@ static void one_node_follows_up_a_page_that_two_nodes_sent(void **state)
     for (int n = 0; n < 2; n++)
         relay(&relays[n], &w[n], &w[1 - n], fra_e1, UUID_A);
     for (int n = 0; n < 2; n++) {
-        assert_string_equal(newest(&w[n])->paged.v[0]->by, "g1");
+        assert_string_equal(newest(&w[n])->facts.paged.v[0]->by, "g1");
         world_clear(&w[n]);
     }
 }

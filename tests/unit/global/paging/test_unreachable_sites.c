@@ -236,7 +236,7 @@ static void a_node_that_missed_the_resolve_does_not_page(void **state)
     SEND_ALERT(&p->v[1], fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(p, 20 * MS_PER_MIN);
     assert_int_equal(total_pages_to(p, "http://lead/"), 0);
-    assert_true(incident_at(&p->v[0])->resolved);
+    assert_true(incident_at(&p->v[0])->facts.resolved);
     pair_free(p);
 }
 

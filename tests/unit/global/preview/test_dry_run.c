@@ -107,7 +107,7 @@ static void suppressed_and_resolved_alerts_do_not_page(void **state UNUSED)
     report(&r, "A", (struct dry_run_alert){.suppressed = STR("inhibited")});
     dry_run_advance(r.d, START_MS + MS_PER_H);
     fire(&r, "A");
-    assert_true(report(&r, "A", (struct dry_run_alert){.resolved = true})->resolved);
+    assert_true(report(&r, "A", (struct dry_run_alert){.resolved = true})->facts.resolved);
     finish(&r, "3600s alice/batch step 1; ");
 }
 

@@ -158,7 +158,7 @@ static void standby_receives_its_hint_and_what_a_manual_resolution_covers(void *
     assert_non_null(strstr(edges[ABRIDGED].mirrors, "\\\"step\\\":0"));
     assert_non_null(strstr(edges[ABRIDGED].mirrors, "\\\"alerts\\\":[\\\"0000000000000001\\\"]"));
     (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
-    assert_true(newest(&w)->forced);
+    assert_true(newest(&w)->facts.shared.forced);
     assert_int_equal(poll_everywhere(&w), SITES - FULL_MIRROR_COPIES);
     assert_non_null(strstr(edges[ABRIDGED].mirrors, edges[ABRIDGED].uuid));
     assert_null(strstr(edges[ABRIDGED].mirrors, edges[FULL].uuid));
@@ -184,7 +184,7 @@ static void the_edges_restore_an_ack_after_a_database_loss(void **state)
     fire_everywhere(&w, true);
     advance(&w, 10 * MS_PER_S);
     assert_true(incident_acked(newest(&w)));
-    assert_int_equal(newest(&w)->new_alerts.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 0);
     assert_int_equal(w.sent.n, sent);
     world_clear(&w);
 }
@@ -224,14 +224,14 @@ static void an_abridged_mirror_carries_an_ack_across_a_new_partition(void **stat
     assert_false(incident_acked(newest(g1)));
     upload(g1, ABRIDGED);
     assert_true(incident_acked(newest(g1)));
-    assert_int_equal(newest(g1)->new_alerts.n, SITES - 1);
+    assert_int_equal(newest(g1)->facts.shared.new_alerts.n, SITES - 1);
     for (size_t site = FULL_MIRROR_COPIES; site < SITES; site++)
         upload(g1, site);
-    assert_int_equal(newest(g1)->new_alerts.n, FULL_MIRROR_COPIES);
+    assert_int_equal(newest(g1)->facts.shared.new_alerts.n, FULL_MIRROR_COPIES);
     m = mirror_find(global_of_world(g1), STR("g2"), incident_id(newest(g1)));
     assert_true(mirror_is_abridged(m->body));
     upload(g1, FULL);
-    assert_int_equal(newest(g1)->new_alerts.n, 0);
+    assert_int_equal(newest(g1)->facts.shared.new_alerts.n, 0);
     assert_false(mirror_is_abridged(m->body));
     upload(g1, ABRIDGED);
     assert_false(mirror_is_abridged(m->body));
@@ -253,7 +253,7 @@ static void the_part_of_a_manual_resolution_pages_for_no_other_site(void **state
     advance(g1, 2 * MS_PER_S);
     assert_int_equal(g1->sent.n, sent);
     upload(g1, FULL);
-    assert_true(newest(g1)->forced);
+    assert_true(newest(g1)->facts.shared.forced);
     assert_int_equal(newest(g1)->generation, 1);
     pair_free(p);
 }

@@ -52,11 +52,11 @@ static void a_claim_is_sent_with_the_page(void **state)
     PAIR_SEND_ALERT(p, .seq = 1);
     assert_int_equal(p->v[0].sent.n, 1);
     pair_run(p, CLUSTER_DELAY_MS);
-    assert_int_equal(newest(&p->v[1])->at.step, 0);
+    assert_int_equal(newest(&p->v[1])->facts.shared.at.step, 0);
     assert_int_equal(p->v[1].sent.n, 0);
     deliver_all(&p->v[0]);
     pair_run(p, CLUSTER_DELAY_MS);
-    assert_true(newest(&p->v[1])->step_pages.v[0].done);
+    assert_true(newest(&p->v[1])->facts.step_pages.v[0].done);
     pair_free(p);
 }
 
@@ -186,7 +186,7 @@ static void any_node_can_unacknowledge_and_resolve(void **state)
     id = incident_request(g2, newest(g2), "resolve", "{\"force\":true}");
     pair_run(p, SOON_MS);
     assert_answer(g2, id, 200, "true");
-    assert_true(newest(g1)->resolved);
+    assert_true(newest(g1)->facts.resolved);
     pair_free(p);
 }
 

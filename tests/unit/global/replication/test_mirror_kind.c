@@ -104,7 +104,7 @@ static void add_note(struct world *w)
 
 static bool has_note(struct world *w)
 {
-    return newest(w)->actions.n == 1;
+    return newest(w)->facts.actions.n == 1;
 }
 
 /* Only a long timeline has a mirror of its own. */

@@ -17,7 +17,7 @@ static const struct incident *silent_node_incident(struct cluster_pair *p)
     const struct incident *i;
 
     for (i = incident_first(global_of_world(&p->v[0])); i != NULL; i = incident_next(i)) {
-        if (strcmp(i->title, "TocsinNodeSilent g2") == 0 && !i->resolved)
+        if (strcmp(i->title, "TocsinNodeSilent g2") == 0 && !i->facts.resolved)
             return i;
     }
     return NULL;

@@ -41,9 +41,9 @@ static void an_edge_with_a_wrong_clock_opens_an_incident(void **state)
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
         assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
-        assert_false(newest(&w)->resolved);
+        assert_false(newest(&w)->facts.resolved);
         run_with_skew(&w, MS_PER_MIN, 0, 0);
-        assert_true(newest(&w)->resolved);
+        assert_true(newest(&w)->facts.resolved);
         world_clear(&w);
     }
 }
@@ -78,7 +78,7 @@ static void a_node_with_a_wrong_clock_adopts_the_time_of_the_edges(void **state)
         assert_string_equal(newest(&w)->title, "TocsinClockWrong g1");
         run_with_skew(&w, MS_PER_MIN, 0, 0);
         assert_int_equal(node_now(global_of_world(&w)).wall_ms, w.now.wall_ms);
-        assert_true(newest(&w)->resolved);
+        assert_true(newest(&w)->facts.resolved);
         world_clear(&w);
     }
 }

@@ -169,7 +169,7 @@ static void live_edges_are_accepted_up_to_the_live_stream_limit(void **state)
     send_heartbeat(&w, fra_e1, last, 0, true);
     advance(&w, 5 * MS_PER_MIN);
     assert_non_null(strstr(newest(&w)->title, "TocsinSiteSilent"));
-    assert_true(incident_first(global_of_world(&w))->resolved);
+    assert_true(incident_first(global_of_world(&w))->facts.resolved);
     world_clear(&w);
 }
 
@@ -213,10 +213,10 @@ static void eviction_resolves_an_alert_only_if_the_resolve_came_last(void **stat
         send_heartbeat(&w, fra_e2, (struct incarnation){UUID_B}, 3,
                        true); /* One row has not arrived yet. */
         advance(&w, 70 * MS_PER_S);
-        assert_false(newest(&w)->resolved);
+        assert_false(newest(&w)->facts.resolved);
         send_heartbeat(&w, ams_e1, (struct incarnation){UUID_C}, 0, true);
         assert_null(stream_find(global_of_world(&w), STR(UUID_A)));
-        assert_int_equal(newest(&w)->resolved, resolved_last);
+        assert_int_equal(newest(&w)->facts.resolved, resolved_last);
         world_clear(&w);
     }
 }

@@ -73,12 +73,12 @@ static void a_second_escalation_is_not_mistaken_for_a_retry(void **state)
     run_with_duty(p, fra_e1, 0, 20 * MS_PER_S);
     (void)incident_action_as(&p->v[1], "alice", "escalate");
     run_with_duty(p, fra_e1, 0, 30 * MS_PER_S);
-    step = newest(&p->v[0])->at.step;
+    step = newest(&p->v[0])->facts.shared.at.step;
     assert_int_equal(step, 1);
     id = incident_action_as(&p->v[0], "alice", "escalate");
     run_with_duty(p, fra_e1, 0, 20 * MS_PER_S);
     assert_int_equal(world_status(&p->v[0], id), 200);
-    assert_int_not_equal(newest(&p->v[0])->at.round, 0);
+    assert_int_not_equal(newest(&p->v[0])->facts.shared.at.round, 0);
     pair_free(p);
 }
 

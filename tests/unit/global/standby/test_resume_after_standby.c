@@ -110,7 +110,7 @@ static void an_ack_that_timed_out_on_standby_stays_ended(void **state)
                                          "\"ack_timeout_ms\":20000"),
                      200);
     grant(&w, fra_e1, UUID_A);
-    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_contains(last_to(&w, "http://pager/"), "ack_ended");
     world_clear(&w);
@@ -222,7 +222,7 @@ static void an_ack_at_the_edge_applies_on_the_global_node(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 0);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    assert_string_equal(newest(&w)->acks.v[0].user, "bob");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].user, "bob");
     /* The edge did not know this alert at the time of the ack. */
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2);
     advance_with_duty(&w, fra_e1, UUID_A, 40000);
@@ -344,7 +344,7 @@ static void an_ack_for_an_open_incident_applies_immediately(void **state)
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
-    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     world_clear(&w);
 }
 
@@ -556,8 +556,8 @@ static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
                .first_seen_ms = g1->now.wall_ms - MS_PER_S);
     pair_run(p, MS_PER_S);
     assert_int_equal(world_report(g1, UUID_A, 1)->incident->generation, 2);
-    assert_int_equal(world_report(g1, UUID_A, 1)->incident->acks.n, 0);
-    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g1, UUID_A, 1)->incident->facts.shared.acks.n, 0);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->facts.shared.acks.n, 0);
     pair_free(p);
 }
 
@@ -586,7 +586,7 @@ static void an_old_ack_does_not_cover_a_new_generation_through_a_silent_edge(voi
     relay(&through_e2, g1, g2, fra_e2, UUID_C);
     assert_int_equal(world_report(g2, UUID_A, 1)->incident->generation, 2);
     assert_true(world_report(g2, UUID_A, 1)->stream->silent);
-    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->facts.shared.acks.n, 0);
     pair_free(p);
 }
 
@@ -620,10 +620,10 @@ static struct cluster_pair *reconnect_with_ack_on_previous_generation(uint64_t h
     (void)world_heartbeat(g2, fra_e1, UUID_A, high, "");
     assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("3")), 200);
     assert_int_equal(world_report(g2, UUID_A, 1)->incident->generation, 1);
-    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 1);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->facts.shared.acks.n, 1);
     relay(&p->down[0], g1, g2, fra_e1, UUID_A);
     assert_int_equal(world_report(g2, UUID_A, 1)->incident->generation, 2);
-    assert_int_equal(world_report(g2, UUID_A, 1)->incident->acks.n, 0);
+    assert_int_equal(world_report(g2, UUID_A, 1)->incident->facts.shared.acks.n, 0);
 
     (void)send_alert_row(g2, fra_e1, UUID_A, refire);
     /* Run for 5 minutes, because the standby page delays the next step by 4 minutes. */
@@ -695,7 +695,7 @@ static void an_old_ack_does_not_apply_to_the_next_incident(void **state)
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = w.now.wall_ms);
     advance_with_duty(&w, fra_e1, UUID_A, 2000);
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(newest(&w)->acks.n, 0);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 0);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }

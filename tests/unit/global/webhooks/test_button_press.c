@@ -83,7 +83,7 @@ static void a_replay_changes_nothing_after_a_restart_or_a_timeout(void **state U
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
     assert_answer(&w, press(&w, ANN, 'a', t), 200, "already acknowledged");
-    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     run(&w, 11 * MS_PER_MIN);
     world_restart(&w);
     for (const char *action = "ase"; *action != '\0'; action++)

@@ -101,12 +101,12 @@ static void an_ack_in_pagerduty_stops_escalation(void **state)
     setup(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    assert_string_equal(newest(&w)->acks.v[0].user, "Ann Example");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].user, "Ann Example");
     run(&w, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pd/"), 1); /* The ack is not sent back to PagerDuty. */
     assert_int_equal(pages_to(&w, "http://all/"), 2);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key), 200, "repeated");
-    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     assert_answer(&w, web(&w, "GET", "/metrics", "", ""), 200,
                   "tocsin_global_pagerduty_webhooks_total{result=\"taken\"} 1\n");
     world_clear(&w);
@@ -226,11 +226,11 @@ static void a_resolve_in_pagerduty_acks_a_firing_incident(void **state)
     setup(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "resolved", .key = key), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    assert_string_equal(newest(&w)->acks.v[0].comment, "resolved at PagerDuty");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].comment, "resolved at PagerDuty");
     run(&w, MS_PER_MIN);
     assert_answer(&w, HOOK(&w, .type = "reopened", .key = key, .id = "01C"), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(newest(&w)->at.run, 1);
+    assert_int_equal(newest(&w)->facts.shared.at.run, 1);
     assert_contains(last_to(&w, "http://pd/"), "\"trigger\"");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, 6 * MS_PER_MIN);
@@ -425,7 +425,7 @@ static void stored_webhooks_survive_a_restart_in_order(void **state)
     world_restart(&w);
     answer_lookup(&w, 200, alerts_response(&b, 0, key, false));
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    assert_string_equal(newest(&w)->acks.v[0].user, "Ann Example");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].user, "Ann Example");
     answer_lookup(&w, 200, alerts_response(&b, 0, key, false));
     assert_string_equal(incident_state(newest(&w)), "triggered");
     world_restart(&w);
@@ -476,7 +476,7 @@ static void sixty_simultaneous_acknowledgements_are_all_applied(void **state)
         deliver_all(&w);
     }
     for (i = incident_first(global_of_world(&w)); i != NULL; i = incident_next(i)) {
-        VEC_EACH (&i->paged, struct sent_page *, p) {
+        VEC_EACH (&i->facts.paged, struct sent_page *, p) {
             if ((*p)->key[0] != '\0')
                 memcpy(keys[n], (*p)->key, sizeof(keys[n]));
         }
@@ -545,7 +545,7 @@ static void an_ack_covers_only_the_paged_alerts(void **state UNUSED)
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
         advance(&w, MS_PER_MIN);
         (void)HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = late ? 21 * MS_PER_MIN : 0);
-        assert_int_equal(newest(&w)->new_alerts.n, 1);
+        assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
         world_clear(&w);
     }
 }

@@ -40,7 +40,7 @@ static void polling_is_paced_and_continues_after_errors_and_a_restart(void **sta
     run(&w, PUSHOVER_POLL_MS);
     assert_int_equal(answer_polls(&w, "", 200, ACKNOWLEDGED), 1);
     assert_states(&w, "a");
-    assert_string_equal(newest(&w)->acks.v[0].user, "ann");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].user, "ann");
     run(&w, MS_PER_MIN);
     assert_int_equal(answer_polls(&w, "", 200, WAITING), 0);
     world_clear(&w);

@@ -135,7 +135,7 @@ static void a_reply_snoozes_the_incident(void **state)
     for (int retry = 0; retry < 2; retry++)
         assert_answer(&w, TEXT(&w, ANN, SM("4"), "snooze 2h"), 200,
                       "Acknowledged: A. Snoozed until 15 Nov 00:13 UTC.");
-    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     assert_answer(&w, TEXT(&w, ANN, SM("5"), "snooze until 9:00"), 200, "15 Nov 09:00 UTC");
 
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
@@ -234,7 +234,7 @@ static void assert_id_is_needed(struct world *w)
     char id[9];
 
     for (i = incident_first(global_of_world(w)); i != NULL; i = incident_next(i)) {
-        if (!i->resolved)
+        if (!i->facts.resolved)
             break;
     }
     assert_non_null(i);

@@ -22,11 +22,11 @@ static void a_text_message_acknowledges_once(void **state)
     setup(&w);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "<Message>Acknowledged: A.</Message>");
     assert_true(incident_acked(newest(&w)));
-    assert_string_equal(newest(&w)->acks.v[0].user, "ann");
-    assert_string_equal(newest(&w)->acks.v[0].comment, "via text message " SM("1"));
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].user, "ann");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].comment, "via text message " SM("1"));
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "Acknowledged: A.");
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "A was already acknowledged by ann.");
-    assert_int_equal(newest(&w)->acks.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     /* A replayed request acknowledges nothing, even if its field boundaries are shifted. */
     (void)incident_request(&w, newest(&w), "unack", "");
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "already been processed");
@@ -174,7 +174,7 @@ static void a_keypress_acknowledges_the_incident_of_the_call(void **state)
     assert_false(incident_acked(newest(&w)));
     assert_answer(&w, POST(&w, query, {"CallSid", CA("1"), "Digits", "1", NULL}), 200,
                   "<Say language=\"en-GB\">Acknowledged: A.</Say>");
-    assert_string_equal(newest(&w)->acks.v[0].user, "ann");
+    assert_string_equal(newest(&w)->facts.shared.acks.v[0].user, "ann");
     assert_answer(&w, POST(&w, "incident=0&user=ann", {"CallSid", CA("2"), "Digits", "1", NULL}),
                   200, "could not be found");
     world_clear(&w);
@@ -226,7 +226,7 @@ static void a_reply_may_arrive_before_twilios_response(void **state)
     world_init_config(&w, "g1", PHONES);
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-    assert_int_equal(newest(&w)->paged.n, 0);
+    assert_int_equal(newest(&w)->facts.paged.n, 0);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "Acknowledged: A.");
     world_clear(&w);
 }
