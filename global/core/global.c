@@ -3,6 +3,7 @@
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
+#include "common/core/engine/violation_log.h"
 #include "common/core/integrations/secret_file_table.h"
 #include "global/core/access/oidc_exchange.h"
 #include "global/core/api/alerts_overview_api.h"
@@ -453,6 +454,7 @@ static int64_t end_step(struct global *g, struct out *out)
 
     wake = min_i64(wake, global_cluster_end(g, out));
     mirrors_end_step(g, out);
+    violations_log(node_violations(g), STR_EMPTY, node_now(g).mono_ms, out);
     /* Replies come last because they wait for this step's transaction, and only at this point is it
      * known whether there is one. */
     for (size_t i = 0; i < g->replies.n; i++)
@@ -592,6 +594,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->outboxes = outboxes_new(g, global_message_kinds, seed);
     m->pending_writes = pending_writes_new();
     m->rejections = rejections_new();
+    m->violations = xcalloc(1, sizeof(*m->violations));
     m->streams = streams_new();
     m->reports = report_table_new();
     m->clocks = clocks_new();
@@ -712,6 +715,7 @@ static void free_modules(struct global *g)
     rejections_free(g);
     pending_writes_free(g);
     outboxes_free(g);
+    free(g->modules.violations);
 }
 
 static void free_global(struct engine *e)

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 BASE = "common/core/escalation"
-ALLOWED = re.compile(rf"common/base/vec\.h|{BASE}/(decide/\w+|facts/facts|facts/new_fact|reopen)\.h")
+ALLOWED = re.compile(rf"common/base/(vec|invariant)\.h|{BASE}/(decide/\w+|facts/facts|facts/new_fact|reopen)\.h")
 FACTS = "facts|shared|owner|at|ends|restart|acks|marks|notified|shifts|actions|messages|deliveries|paged"
 
 

@@ -95,6 +95,7 @@ const struct decide_input *standby_input(struct standby_input *ret, const struct
         .reopen_window_ms = edge_standby(e)->reopen_ms,
         .lookups = &lookups,
         .of = ret,
+        .violations = &edge_standby(e)->violations,
         .now_ms = now.mono_ms};
     return &ret->in;
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
+#include "common/core/engine/violation_log.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/cluster/cluster.h"
@@ -355,6 +356,7 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
     }
     if (on || !TAILQ_EMPTY(&s->incidents))
         wake = min_i64(wake, standby_reconcile(e, s, now, out));
+    violations_log(&s->violations, STR_EMPTY, now.mono_ms, out);
     return min_i64(wake, standby_gossip_send(e, s, now));
 }
 
@@ -421,6 +423,10 @@ void standby_metrics(const struct standby *s, struct metrics *m)
     metrics_counter(m, "tocsin_standby_pages_refused_total",
                     "Total number of standby pages permanently rejected by a receiver.",
                     s->pages.counts.given_up);
+    metrics_counter(m, "tocsin_standby_invariant_violations_total",
+                    "Total number of times that a standby incident was found in an inconsistent "
+                    "state.",
+                    s->violations.total);
     standby_followups_metrics(&s->followups, m);
 }
 

@@ -2,6 +2,7 @@
  * drill/, and their tests, include this header. */
 #pragma once
 
+#include "common/base/invariant.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/decide/input.h"
 #include "common/core/escalation/facts/record.h"
@@ -218,6 +219,7 @@ struct standby {
     struct pacer pacer;
     struct drill *drill; /* Owned by drill/drill.h. */
     struct rand rand;
+    struct violations violations;
     struct {
         uint64_t acks, snoozes, notes, begun, steps, takeovers, forged;
         uint64_t links_rejected;

@@ -38,7 +38,7 @@ void incident_metrics(const struct global *g, struct metrics *m)
         {"tocsin_global_takeovers_total", steps->takeovers,
          "Total number of escalation steps that this node took over because the responsible node "
          "did not run them."},
-        {"tocsin_global_invariant_violations_total", t->counts.violations,
+        {"tocsin_global_invariant_violations_total", node_violations(g)->total,
          "Total number of times that an incident was found in an inconsistent state."},
         {"tocsin_global_acks_total", t->counts.acks,
          "Total number of acknowledgements accepted by this node."},

@@ -15,12 +15,11 @@ struct lifecycle {
     struct {
         uint64_t opened, resolved, reopened, superseded;
         uint64_t acks, snoozes, acks_in_transit;
-        uint64_t mirrors_cut, reports_forgotten, owners_changed, violations;
+        uint64_t mirrors_cut, reports_forgotten, owners_changed;
     } counts;
     size_t lost_n; /* Number of incidents that recovery_step has to check. */
     int64_t lost_check_mono_ms;
     int64_t relay_review_mono_ms;
-    int64_t violation_mono_ms; /* When a violated invariant was last logged. */
 };
 
 /* Looks up the incident's team and rule, and updates what its acknowledgements cover. */

@@ -3,6 +3,7 @@
  * the modules, and is defined in node/state.h. */
 #pragma once
 
+#include "common/base/invariant.h"
 #include "common/core/engine/engine.h"
 #include "common/core/template/template.h"
 #include "global/core/node/limits.h"
@@ -66,6 +67,7 @@ struct node_modules {
     struct outboxes *outboxes;
     struct pending_writes *pending_writes;
     struct global_rejections *rejections;
+    struct violations *violations;
 
     /* sites/ */
     struct streams *streams;
@@ -169,6 +171,11 @@ static inline const struct node_context *node_context(const struct global *g)
 static inline const struct node_modules *node_modules(const struct global *g)
 {
     return (const void *)((const char *)g + offsetof(struct node_head, modules));
+}
+
+static inline struct violations *node_violations(const struct global *g)
+{
+    return node_modules(g)->violations;
 }
 
 static inline struct now node_now(const struct global *g)

@@ -242,6 +242,7 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
         .configured_ms = node_context(g)->configured_mono_ms,
         .lookups = &lookups,
         .of = ret,
+        .violations = node_violations(g),
         .now_ms = node_now(g).mono_ms};
     if (i->rule != NULL) {
         ret->in.sites.thresholds = i->rule->on_sites;

@@ -2,6 +2,7 @@
  * milliseconds on one scale that the caller chooses. */
 #pragma once
 
+#include "common/base/invariant.h"
 #include "common/core/escalation/facts/facts.h"
 
 /* ---- the policy ---- */
@@ -168,5 +169,6 @@ struct decide_input {
 
     const struct decide_lookups *lookups;
     const void *of;
+    struct violations *violations; /* Counts violated preconditions. No decision reads it. */
     int64_t now_ms;
 };
