@@ -1,17 +1,17 @@
 /* Entry point of the web interface. It shows the view that the URL selects, and refreshes it every few seconds while
  * the tab is visible. */
-import { errorView } from "./error_view.js";
-import { frame, highlightNav } from "./frame.js";
-import { forgetOutcome, home } from "./incident.js";
-import { parseFragment } from "./links.js";
-import * as login from "./login.js";
-import { isLoginAddress, loginMethods, loginView, requestedAddress } from "./login_view.js";
-import { loadNames } from "./names.js";
-import { resetNode, showClockSkew, showNode, showStale } from "./notices.js";
-import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, usesPasswordPrompt } from "./page.js";
-import { isCurrent, view as displayed } from "./places.js";
-import * as presence from "./presence.js";
-import { disableView, display } from "./renew.js";
+import { errorView } from "./frame/error_view.js";
+import { frame, highlightNav } from "./frame/frame.js";
+import { forgetOutcome, home } from "./incidents/incident.js";
+import { parseFragment } from "./frame/links.js";
+import * as login from "./frame/login.js";
+import { isLoginAddress, loginMethods, loginView, requestedAddress } from "./frame/login_view.js";
+import { loadNames } from "./lib/names.js";
+import { resetNode, showClockSkew, showNode, showStale } from "./frame/notices.js";
+import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, usesPasswordPrompt } from "./lib/page.js";
+import { isCurrent, view as displayed } from "./frame/places.js";
+import * as presence from "./frame/presence.js";
+import { disableView, display } from "./frame/renew.js";
 import { findRoute } from "./routes.js";
 import { edge } from "./tier.js";
 

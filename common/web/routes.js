@@ -1,28 +1,28 @@
 /* The table of views. It maps the first part of the URL fragment to the function that renders the view. */
-import { alerts } from "./alerts.js";
-import { audit } from "./audit.js";
-import { digest } from "./digest.js";
-import { history } from "./history.js";
-import { homeView } from "./home.js";
-import { home, incident } from "./incident.js";
-import { incidents } from "./incidents.js";
-import { element } from "./page.js";
-import { people, personView } from "./people.js";
-import { profileView } from "./profile.js";
-import { postmortem } from "./postmortem.js";
-import { reports } from "./reports.js";
-import { schedule } from "./schedule.js";
-import { schedules } from "./schedules.js";
-import { silenceForm } from "./silence_form.js";
-import { silence, silences } from "./silences.js";
-import { sites } from "./sites.js";
-import { status } from "./status.js";
-import { team } from "./team.js";
-import { teams } from "./teams.js";
+import { alerts } from "./alerts/alerts.js";
+import { audit } from "./audit/audit.js";
+import { digest } from "./incidents/digest.js";
+import { history } from "./history/history.js";
+import { homeView } from "./home/home.js";
+import { home, incident } from "./incidents/incident.js";
+import { incidents } from "./incidents/incidents.js";
+import { element } from "./lib/page.js";
+import { people, personView } from "./people/people.js";
+import { profileView } from "./people/profile.js";
+import { postmortem } from "./history/postmortem.js";
+import { reports } from "./reports/reports.js";
+import { schedule } from "./schedules/schedule.js";
+import { schedules } from "./schedules/schedules.js";
+import { silenceForm } from "./silences/silence_form.js";
+import { silence, silences } from "./silences/silences.js";
+import { sites } from "./status/sites.js";
+import { status } from "./status/status.js";
+import { team } from "./teams/team.js";
+import { teams } from "./teams/teams.js";
 import { edge } from "./tier.js";
-import { emptyState, heading } from "./ui.js";
+import { emptyState, heading } from "./lib/ui.js";
 
-/** @typedef {import("./links.js").Address} Address */
+/** @typedef {import("./frame/links.js").Address} Address */
 /**
  * @typedef {object} Actions
  * @property {(work: () => Promise<unknown>) => Promise<void>} run Performs a user action and reloads the view.

@@ -162,7 +162,7 @@ def test_show(run, stub):
 
 
 def test_page_reasons_have_the_same_text_as_in_the_web_interface(run, stub):
-    with open(os.path.join(os.path.dirname(__file__), "../../common/web/history.js"), encoding="utf-8") as f:
+    with open(os.path.join(os.path.dirname(__file__), "../../common/web/history/history.js"), encoding="utf-8") as f:
         script = f.read()
     reasons, suffixes = (dict(re.findall(r'(\w+): "(.*?)"', re.search(rf"const {name} = {{(.*?)}};", script, re.S)[1]))
                          for name in ("PAGE_REASONS", "PAGE_REASON_SUFFIXES"))

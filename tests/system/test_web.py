@@ -147,7 +147,7 @@ def test_links_to_alertmanagers_pages_select_alerts(edge, tmp_path):
     labels = [{"alertname": "A", "where": "a,b"}, {"alertname": "A", "where": "}"}, {"alertname": "B", "where": "a,b"}]
     assert e.ask("POST", "/api/v2/alerts", json.dumps([{"labels": ls} for ls in labels]))[0] == 200
     (tmp_path / "package.json").write_text('{"type": "module"}')
-    for file in WEB.glob("*.js"):
+    for file in WEB.rglob("*.js"):
         (tmp_path / file.name).write_text(e.send("GET", f"/web/{file.name}").body)
     for link, found in (("", 3), ("#/alerts", 3), ("#/alerts?receiver=te.m", 3), ("#/alerts?receiver=other", 0),
                         ("#/alerts?silenced=false&active=false", 0),

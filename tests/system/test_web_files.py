@@ -8,6 +8,8 @@ from pathlib import Path
 
 from edge import GOOD, Edge
 
+WEB = Path(__file__).parents[2] / "common/web"
+SERVED_AT_OTHER_PATHS = {"index.html", "robots.txt", "edge.js"}
 MOST = 200 * 1000  # compressed, all together
 SVG_NAMESPACE = "http://www.w3.org/2000/svg"  # An identifier, which browsers never fetch.
 
@@ -26,7 +28,8 @@ def test_the_files_are_small_and_name_no_host(tmp_path: Path) -> None:
             for name in re.findall(r'(?:(?:\bfrom |\bimport\(|\bsrc=|\bhref=)"(?:\./|web/)|"src": ")([\w.-]+)["?]', text):
                 if f"/web/{name}" not in found and f"/web/{name}" not in asked:
                     asked.append(f"/web/{name}")
-        assert len(found) > 10 and "/web/icon_512.png" in found
+        sources = {path.name for path in WEB.rglob("*.*")}
+        assert sources - {path.removeprefix("/web/") for path in found} == SERVED_AT_OTHER_PATHS
         assert sum(len(gzip.compress(body)) for body in found.values()) < MOST
     finally:
         assert edge.end() == 0

@@ -1,0 +1,390 @@
+/* The alerts view. It groups alerts as they are notified, or by labels that the user chooses, and keeps its filter
+ * in the URL. The node counts the alerts and sends only the first few of each group, so the view stays small however
+ * many alerts there are. On a wide screen, each alert has one line until the user expands its group. */
+import { complete } from "../lib/complete.js";
+import { icon } from "../lib/icons.js";
+import { parseFragment } from "../frame/links.js";
+import * as matchers from "../lib/matchers.js";
+import { historyFilter, oneLine, shared, summaryBelow } from "../incidents/members.js";
+import { displayName } from "../lib/names.js";
+import { ApiError, count, timeDistance, element, link, when } from "../lib/page.js";
+import { scrollPositions, isCurrent } from "../frame/places.js";
+import { prefetch, poll } from "../lib/polls.js";
+import { age } from "../lib/times.js";
+import { badge, emptyState, heading, searchBox } from "../lib/ui.js";
+
+/**
+ * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} SilenceRef A silence that mutes an alert.
+ * @typedef {{fingerprint: string, labels: Record<string, string>, annotations: Record<string, string>, starts_at: string,
+ *   generator_url?: string, silenced_by: SilenceRef[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
+ *   suppressed?: string}} Alert
+ * @typedef {{labels: Record<string, string>, receiver?: string, muted_by?: string[], alerts: number, active: number, severity: string,
+ *   shown: Alert[]}} Group
+ * @typedef {{alerts: number, active: number, matching_groups: number, groups: Group[]}} List
+ * @typedef {(more: string[]) => string} Narrow
+ */
+
+const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"]);
+const STATE_LABELS = { active: "Active", silenced: "Silenced", inhibited: "Inhibited", muted: "Muted" };
+/** @type {Map<string | undefined, import("../lib/ui.js").Tone>} */
+const SEVERITY_TONES = new Map([["critical", "critical"], ["page", "critical"], ["error", "critical"], ["warning", "warning"], ["info", "info"]]);
+// A line may have no room for all labels, so the identifying labels come first. The severity also has a badge.
+const LABEL_RANKS = new Map([["alertname", -3], ["instance", -2], ["site", -1], ["job", 1], ["severity", 2]]);
+const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups, or alerts per group, to request.
+// Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.
+const TOP_PX = 140, LINE_PX = 24;
+const REST_MS = 20; // Delay that lets the first groups appear before the rest are rendered.
+const SLICE_MS = 8; // Longest time spent rendering before yielding to user input.
+
+/**
+ * The displayed response and its query, and the number of groups that fill the window.
+ * @type {{response?: List, address: string, made: number}}
+ */
+const last = { address: "", made: 0 };
+/** @type {Set<string>} The keys of the groups that the user has expanded. */
+const expanded = new Set();
+
+/**
+ * Builds the API query string from the view's parameters.
+ * @param {URLSearchParams} address
+ * @returns {string}
+ */
+export function query(address) {
+  const params = new URLSearchParams({ groups: address.get("groups") || String(GROUPS) });
+  for (const name of [...STATES, "receiver", "fingerprint", "alerts"]) if (address.get(name)) params.set(name, address.get(name) || "");
+  if (address.get("group")) params.set("by", address.get("group") || "");
+  for (const one of matchers.split(address.get("filter") || "")) params.append("filter", one);
+  return params.toString();
+}
+
+/**
+ * @param {URLSearchParams} address
+ * @returns {string}
+ */
+function path(address) {
+  return `api/tocsin/v1/alerts?${query(address)}`;
+}
+
+/**
+ * Returns the current URL parameters. They are read again because a form outlives its view while the user types in it.
+ */
+function currentParams() {
+  return new URLSearchParams(location.hash.split("?").slice(1).join("?"));
+}
+
+/**
+ * Returns the URL of this view with some parameters changed.
+ * @param {URLSearchParams} address
+ * @param {Record<string, string>} change An empty value removes the parameter.
+ * @returns {string}
+ */
+function urlWith(address, change) {
+  const next = new URLSearchParams(address);
+  for (const [name, value] of Object.entries(change)) if (value) next.set(name, value); else next.delete(name);
+  return `#/alerts?${next}`;
+}
+
+/**
+ * Returns a function that builds a URL with additional matchers. A view has thousands of these links, so their common
+ * part is built only once.
+ * @param {URLSearchParams} address
+ * @returns {Narrow}
+ */
+function narrower(address) {
+  const rest = urlWith(address, { filter: "", alerts: "" }), own = matchers.split(address.get("filter") || "");
+  const head = `${rest}${rest.endsWith("?") ? "" : "&"}filter=${matchers.encode(`{${own.join(", ")}`)}`;
+  return more => {
+    const next = more.filter(one => !own.includes(one));
+    return head + matchers.encode(`${own.length && next.length ? ", " : ""}${next.join(", ")}}`);
+  };
+}
+
+/**
+ * @param {Narrow} narrow
+ * @param {Record<string, string>} labels
+ * @param {Record<string, string>} omitted Labels that are already shown elsewhere.
+ * @returns {HTMLElement}
+ */
+function chips(narrow, labels, omitted) {
+  const own = Object.entries(labels).filter(([name]) => !Object.hasOwn(omitted, name));
+  const texts = matchers.of(Object.fromEntries(own.sort(([a], [b]) => (LABEL_RANKS.get(a) || 0) - (LABEL_RANKS.get(b) || 0))));
+  return element("div", { class: "labels", title: "Select a label to add it to the filter" }, ...texts.map(one =>
+    element("a", { class: "chip", href: narrow([one]) }, one)));
+}
+
+/**
+ * Lists the silences, inhibitions and time intervals that suppress an alert. The list is empty for an active alert.
+ * @param {Alert} a
+ * @returns {(Node | string)[]}
+ */
+function suppressionReasons(a) {
+  // On a global node, this is the reason that the alert's edge reported.
+  const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
+  /** @type {(Node | string)[][]} */
+  const by = [
+    ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${displayName(s.created_by)} until `, when(s.ends_at),
+      s.comment && `: ${s.comment}`]),
+    ...(a.inhibited_by || []).map(i => [element("a", { href: `#/alerts?fingerprint=${i.fingerprint}` }, `inhibited by ${i.alertname || "another alert"}`)]),
+    ...(a.muted_by || []).map(name => [`muted by time interval ${name}`]),
+    ...(how === "silence" ? [["silenced at its site"]] : how === "inhibited" ? [["inhibited by another alert"]]
+      : a.suppressed === "muted:group_wait" ? [["waiting for its route's group_wait"]] : how ? [[`muted by time interval ${what}`]] : []),
+  ];
+  return by.flatMap((one, n) => n ? [" · ", ...one] : one);
+}
+
+/**
+ * If the response and URL are unchanged, updates the displayed ages and returns the existing nodes. Otherwise returns
+ * undefined.
+ * @param {List} response
+ * @param {string} address
+ * @returns {Node[] | undefined}
+ */
+function reuseIfUnchanged(response, address) {
+  const list = document.getElementById("alerts");
+  if (!list?.parentElement || response !== last.response || address !== last.address) return undefined;
+  for (const time of /** @type {NodeListOf<HTMLTimeElement>} */ (list.querySelectorAll("time.age"))) {
+    const text = timeDistance(time.dateTime);
+    if (time.textContent !== text) time.textContent = text;
+  }
+  return [...list.parentElement.childNodes];
+}
+
+/**
+ * Renders one alert: its summary, labels, age and action links, followed by its other annotations.
+ * @param {Narrow} narrow
+ * @param {Alert} a
+ * @param {Record<string, string>} groupLabels Labels that the group already shows.
+ * @param {string} shownDescription Description that the group already shows.
+ * @returns {HTMLElement}
+ */
+function row(narrow, a, groupLabels, shownDescription) {
+  const { summary: _, description, message, runbook_url: runbook, ...more } = a.annotations;
+  const headline = summaryBelow(groupLabels.alertname || "", a.annotations) || message || description || "";
+  const why = suppressionReasons(a), exactly = matchers.filter(matchers.of(a.labels));
+  const links = element("div", { class: "alert-links" }, age(a.starts_at), element("a", { href: `#/silences/new?${exactly}` }, "Silence"),
+    element("a", { class: "detail", href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
+  if (runbook) links.append(link(runbook, "Runbook"));
+  if (a.generator_url) links.append(element("span", { class: "detail" }, link(a.generator_url, "Source")));
+  const body = element("div", {});
+  if (headline) body.append(element("div", { class: "text headline", title: headline }, headline));
+  body.append(chips(narrow, a.labels, groupLabels));
+  if (description && oneLine(description) !== oneLine(headline) && description !== shownDescription) body.append(element("div", { class: "text soft detail" }, description));
+  for (const [name, text] of Object.entries(more)) body.append(element("div", { class: "text soft detail" }, `${name}: `, link(text, text)));
+  if (why.length) body.append(element("div", { class: "suppression" }, icon("muted"), " ", ...why));
+  return element("li", { class: why.length ? "alert soft neutral" : `alert ${SEVERITY_TONES.get(a.labels.severity) || "neutral"}`,
+    "data-key": a.fingerprint + (a.labels.site || "") }, body, links);
+}
+
+/**
+ * Returns the matchers that select a group.
+ * @param {URLSearchParams} address
+ * @param {Group} g
+ * @returns {string[]}
+ */
+function groupMatchers(address, g) {
+  const none = (address.get("group") || "").split(",").map(name => name.trim()).filter(name => name && g.labels[name] === undefined);
+  return [...matchers.of(g.labels), ...none.map(name => matchers.write({ name, value: "", isRegex: false, isEqual: true }))];
+}
+
+/**
+ * Renders a link to the group's remaining alerts, or a hint to narrow the filter.
+ * @param {Narrow} narrow
+ * @param {URLSearchParams} address
+ * @param {Group} g
+ * @returns {HTMLElement[]}
+ */
+function moreAlertsLink(narrow, address, g) {
+  const left = g.alerts - g.shown.length;
+  if (left <= 0) return [];
+  if (Number(address.get("alerts")) >= MAX_RESULTS) return [element("p", { class: "soft" }, `${count(left, "more alert")} not shown. Select a label to narrow the filter.`)];
+  return [element("p", {}, element("a", { href: `${narrow(groupMatchers(address, g))}&alerts=${address.get("alerts") ? MAX_RESULTS : 100}` }, `Show more (${count(left, "alert")} hidden)`))];
+}
+
+/**
+ * Renders a link to the silence form for all displayed alerts or for one group.
+ * @param {URLSearchParams} address
+ * @param {string[]} more
+ * @param {string} text
+ * @param {string} kind The link's class.
+ * @returns {HTMLElement[]} Empty if the silence would match every alert.
+ */
+function silenceLink(address, more, text, kind) {
+  const all = [...new Set([...matchers.split(address.get("filter") || ""), ...more])];
+  return all.length ? [element("a", { class: kind, href: `#/silences/new?${matchers.filter(all)}` }, text)] : [];
+}
+
+/**
+ * Creates the button that shows all labels, annotations and links of a group.
+ * @param {string} key
+ * @param {string} title
+ */
+function expandButton(key, title) {
+  const toggle = element("button", { type: "button", class: "expand", "aria-label": `Details of ${title}`, title: "Details",
+    "aria-expanded": String(expanded.has(key)) }, icon("right"));
+  toggle.addEventListener("click", () => {
+    if (!expanded.delete(key)) expanded.add(key);
+    toggle.setAttribute("aria-expanded", String(expanded.has(key)));
+    toggle.parentElement?.classList.toggle("dense", !expanded.has(key));
+  });
+  return toggle;
+}
+
+/**
+ * @param {Narrow} narrow
+ * @param {URLSearchParams} address
+ * @param {Group} g
+ * @returns {HTMLElement}
+ */
+function card(narrow, address, g) {
+  const single = g.alerts === 1, complete = g.alerts === g.shown.length, key = JSON.stringify([g.labels, g.receiver]);
+  const name = g.labels.alertname || (single && g.shown[0]?.labels.alertname) || "", title = name || matchers.of(g.labels).join(", ") || "Ungrouped";
+  /** @type {Record<string, string>} */
+  const inTitle = name ? { alertname: name } : {};
+  // Labels that the listed alerts share are shown once, on the group. A single alert keeps its labels on its own line.
+  const groupLabels = single ? inTitle : { ...shared(g.shown.map(a => a.labels)), ...g.labels };
+  const sharedChips = chips(narrow, groupLabels, inTitle);
+  if (!complete && sharedChips.hasChildNodes()) sharedChips.prepend(`First ${g.shown.length}: `);
+  const { description = "" } = complete && g.shown.every(a => a.annotations.summary || a.annotations.message) ? shared(g.shown.map(a => a.annotations)) : {};
+  return element("li", { class: `card alert-group${single ? " single" : ""}${expanded.has(key) ? "" : " dense"}`, "data-key": key },
+    expandButton(key, title),
+    element("h2", {}, element("span", { class: "group-name", title }, title),
+      ...(g.severity ? [" ", badge(g.severity, SEVERITY_TONES.get(g.severity) || "neutral")] : []),
+      " ", element("span", { class: "soft" }, `${count(g.alerts, "alert")}${g.receiver ? ` · receiver: ${g.receiver}` : ""}`,
+        g.muted_by?.length ? ` · muted by ${g.muted_by.join(", ")}` : "")),
+    ...(g.alerts > 1 ? silenceLink(address, groupMatchers(address, g), "Silence group", "group-link") : []),
+    sharedChips,
+    ...(description ? [element("div", { class: "text soft detail" }, description)] : []),
+    element("ul", { class: "plain" }, ...g.shown.map(a => row(narrow, a, groupLabels, description))),
+    ...moreAlertsLink(narrow, address, g));
+}
+
+/**
+ * @param {URLSearchParams} address
+ * @returns {HTMLElement}
+ */
+function filterForm(address) {
+  const input = /** @type {HTMLInputElement} */ (element("input", { id: "filter", "aria-label": "Filter", spellcheck: "false",
+    autocomplete: "off", autocapitalize: "off", placeholder: 'alertname="DiskFull", instance=~"db.*"', value: matchers.split(address.get("filter") || "").join(", ") }));
+  const by = /** @type {HTMLInputElement} */ (element("input", { id: "group", "aria-label": "Group by", class: "short", spellcheck: "false",
+    autocomplete: "off", autocapitalize: "off", placeholder: "Group by labels", value: address.get("group") || "" }));
+  const form = element("form", { class: "acts search-form" }, searchBox(input), by, element("button", { type: "submit" }, "Apply"), complete(input, true), complete(by, false));
+  form.addEventListener("submit", event => {
+    event.preventDefault();
+    const filter = matchers.split(input.value).join(", ");
+    // Mark the values as submitted, so that later typing counts as an unsent edit.
+    for (const field of [input, by]) field.defaultValue = field.value;
+    const next = urlWith(currentParams(), { filter: filter && `{${filter}}`, group: by.value.trim(), groups: "", alerts: "" });
+    if (next !== location.hash) prefetch(path(parseFragment(next).asked));
+    location.hash = next;
+  });
+  return form;
+}
+
+/**
+ * Renders the switches for the states of alerts, and the conditions from a link that have no field in the form.
+ * @param {URLSearchParams} address
+ * @returns {HTMLElement}
+ */
+function stateSwitches(address) {
+  const switches = STATES.map(state => {
+    const on = address.get(state) !== "false";
+    return element("a", { role: "switch", "aria-checked": String(on), href: urlWith(address, { [state]: on ? "false" : "" }) },
+      icon(on ? "check" : "plus"), STATE_LABELS[state]);
+  });
+  const conditions = ["receiver", "fingerprint"].filter(name => address.get(name)).map(name =>
+    element("a", { href: urlWith(address, { [name]: "" }), title: "Remove this condition" }, icon("cross"), element("span", {}, `${name}: ${address.get(name)}`)));
+  return element("div", { class: "alert-states", role: "group", "aria-label": "Alerts to show" }, ...switches, ...conditions);
+}
+
+/** @param {URLSearchParams} address */
+function noAlerts(address) {
+  return ["filter", "receiver", "fingerprint", ...STATES].some(name => address.get(name))
+    ? emptyState("search", "No alerts match the filter.", element("a", { href: "#/alerts" }, "Clear filter"))
+    : emptyState("done", "Nothing is firing", "Alerts appear here as soon as this node receives them.");
+}
+
+/**
+ * Estimates how many groups fill the window.
+ * @param {Group[]} groups
+ * @returns {number}
+ */
+function visibleGroupCount(groups) {
+  let n = 0;
+  for (let px = innerHeight - TOP_PX; px > 0 && n < groups.length; n++) px -= LINE_PX * (groups[n]?.shown.length || 1);
+  return n;
+}
+
+/**
+ * Renders the remaining groups in the background once the first ones are visible, and appends them together. Stops if
+ * the list is replaced in the meantime.
+ * @param {HTMLElement} list
+ * @param {List} response
+ * @param {(g: Group) => HTMLElement} make
+ * @param {number} from
+ */
+function renderRemaining(list, response, make, from) {
+  /** @type {HTMLElement[]} */
+  const made = [], left = response.groups.slice(from);
+  const some = () => {
+    if (response !== last.response || !list.isConnected) return;
+    const end = performance.now() + SLICE_MS;
+    do made.push(...left.splice(0, 1).map(make)); while (left.length && performance.now() < end);
+    if (left.length) setTimeout(some);
+    else list.append(...made);
+  };
+  if (left.length) requestAnimationFrame(() => setTimeout(some, REST_MS));
+}
+
+/**
+ * Removes the off-screen part of the old list while waiting for the node, so that showing the new list is faster.
+ * @returns {() => void} A function that restores the removed part.
+ */
+function trimOffscreen() {
+  const list = document.getElementById("alerts"), unseen = list && last.response && !scrollY ? [...list.children].slice(last.made + 2) : [];
+  for (const one of unseen) one.remove();
+  if (unseen.length) last.response = undefined; // The list is incomplete, so it must not be reused.
+  return () => {
+    if (!last.response) list?.append(...unseen);
+  };
+}
+
+/**
+ * @param {URLSearchParams} address
+ * @returns {Promise<Node[]>}
+ */
+export async function alerts(address) {
+  const params = address.toString(), isShown = !!document.getElementById("alerts"), answer = poll(path(address), isShown);
+  const other = !isShown || params !== last.address, restore = other ? trimOffscreen() : undefined, early = other ? filterForm(address) : undefined;
+  /** @type {List | ApiError} */
+  const response = await answer.catch(e => {
+    if (e instanceof ApiError && e.status === 400) return e;
+    restore?.();
+    throw e;
+  });
+  const form = early || filterForm(address);
+  // Show the form so that the user can correct the filter.
+  if (response instanceof ApiError) {
+    document.title = "Alerts";
+    return [heading("Alerts"), form, element("p", { class: "wrong", role: "alert" }, response.message)];
+  }
+  const same = reuseIfUnchanged(response, params);
+  if (same) return same;
+  const all = scrollPositions.get(location.hash) || (document.getElementById("alerts") && isCurrent()), made = all ? response.groups.length : visibleGroupCount(response.groups);
+  Object.assign(last, { response, address: params, made: visibleGroupCount(response.groups) });
+  const narrow = narrower(address), left = response.matching_groups - response.groups.length;
+  const more = response.groups.length >= MAX_RESULTS ? `${count(left, "more group")} not shown. Use the filter to narrow the list.`
+    : element("a", { class: "button", href: urlWith(address, { groups: String(Math.min(MAX_RESULTS, response.groups.length + GROUPS)) }) }, `Show more (${count(left, "group")} hidden)`);
+  /** @type {(g: Group) => HTMLElement} */
+  const make = g => card(narrow, address, g), list = element("ul", { class: "plain", id: "alerts" }, ...response.groups.slice(0, made).map(make));
+  renderRemaining(list, response, make, made);
+  document.title = `${response.active ? `● ${response.active} ` : ""}Alerts`;
+  const sum = response.alerts ? `${count(response.alerts, "alert")}, ${response.active} active.` : "No alerts.";
+  return [
+    heading("Alerts", { about: [sum], news: sum, actions: response.alerts ? silenceLink(address, [], "Silence all", "button") : [] }),
+    form,
+    stateSwitches(address),
+    ...(response.alerts ? [] : [noAlerts(address)]),
+    list,
+    element("p", { class: "list-end" }, ...(left > 0 ? [more] : [])),
+  ];
+}

@@ -1,0 +1,56 @@
+/* Loads and saves silences. */
+import { nodeInfo } from "../lib/node_info.js";
+import { ApiError, callApi } from "../lib/page.js";
+import { edge } from "../tier.js";
+
+/**
+ * @typedef {{id: string, matchers: import("../lib/matchers.js").Matcher[], startsAt: string, endsAt: string, createdBy: string, comment: string,
+ *   status: {state: string}, annotations?: Record<string, string>, teams?: string[] | undefined, denied?: Record<string, string>}} Silence
+ */
+
+let lastWarning = { id: "", text: "" }; // The node's warning about the most recently saved silence.
+
+/**
+ * Returns the node's warning about a silence that the user has just saved, or "".
+ * @param {string} id
+ */
+export function warningFor(id) {
+  return lastWarning.id === id ? lastWarning.text : "";
+}
+
+/**
+ * Adds the details that Alertmanager's API does not report. These are the teams to which a global silence is limited,
+ * and the actions that the user may not perform.
+ * @param {Silence[]} some
+ * @returns {Promise<Silence[]>}
+ */
+export async function withDetails(some) {
+  /** @type {[import("../lib/node_info.js").NodeInfo, {silences: Pick<Silence, "id" | "teams" | "denied">[]}]} */
+  const [{ denied }, details] = await Promise.all([nodeInfo(), edge || !some.length ? { silences: [] } : callApi("api/v1/silences")]);
+  const byId = new Map(details.silences.map(s => [s.id, s]));
+  // Recreating an expired silence does not edit it, so only the user's role matters.
+  return some.map(s => ({ ...s, teams: byId.get(s.id)?.teams, denied: { ...(s.status.state === "expired" ? {} : byId.get(s.id)?.denied), ...denied } }));
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<Silence>}
+ */
+export async function fetchSilence(id) {
+  const found = await callApi(`api/v2/silence/${encodeURIComponent(id)}`).catch(e => {
+    throw e instanceof ApiError && e.status === 404 ? new ApiError(404, "Silence not found. Expired silences are deleted after the retention period.") : e;
+  });
+  return (await withDetails([found]))[0] || found;
+}
+
+/**
+ * @param {Silence} s
+ * @param {object} change
+ * @returns {Promise<{silenceID: string}>}
+ */
+export async function save(s, change) {
+  const { id, matchers: m, startsAt, endsAt, createdBy, comment } = s;
+  const response = await callApi("api/v2/silences", { ...(id ? { id } : {}), matchers: m, startsAt, endsAt, createdBy, comment, ...change });
+  lastWarning = { id: response.silenceID, text: response.warning || "" };
+  return response;
+}

@@ -1,0 +1,90 @@
+/* Shows which alerts a silence affects. */
+import { now } from "../lib/clock.js";
+import * as matchers from "../lib/matchers.js";
+import { callApi, count, element } from "../lib/page.js";
+import { edge } from "../tier.js";
+
+/** @typedef {import("../alerts/alerts.js").List} List */
+
+const MAX_NAMED = 5; // Maximum number of alerts or incidents named in a sentence.
+const MAX_LISTED = 10;
+
+/**
+ * Describes the teams to which a global silence is limited.
+ * @param {string[]} teams
+ * @returns {string}
+ */
+export function scope(teams) {
+  if (!teams.length) return "This silence does not apply to any team, so it has no effect.";
+  return `Applies only to ${teams.length === 1 ? "team" : "teams"} ${teams.join(", ")}.`;
+}
+
+/**
+ * @param {number} n
+ * @param {string} names
+ * @returns {string}
+ */
+function previewSentence(n, names) {
+  return n ? `This silence affects ${count(n, "alert")}${names && `: ${names}`}.` : "This silence does not affect any current alerts.";
+}
+
+/**
+ * Asks a global node which alerts a silence would mute. The node has to compute this, because a global silence covers
+ * only some teams.
+ * @param {string[]} wanted
+ * @param {string} id ID of the silence being edited, or "".
+ * @returns {Promise<string>}
+ */
+async function globalPreview(wanted, id) {
+  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[]}} */
+  const found = await callApi("api/v1/silences/preview", { ...(id ? { id } : {}), matchers: wanted.map(matchers.parse), createdBy: "", comment: "",
+    startsAt: new Date(now()).toISOString(), endsAt: new Date(now() + 3600e3).toISOString() });
+  const titles = [...new Set(found.incidents.map(i => i.title))], others = found.of_other_teams;
+  const names = titles.slice(0, MAX_NAMED).join(", ") + (titles.length > MAX_NAMED ? " …" : "");
+  return [
+    !found.alerts && names ? `This silence affects the following incidents: ${names}.` : previewSentence(found.alerts, names),
+    ...(found.teams ? [scope(found.teams)] : []),
+    ...(others ? [others === 1 ? "1 matching alert belongs to another team and is not silenced."
+      : `${others} matching alerts belong to other teams and are not silenced.`] : []),
+  ].join(" ");
+}
+
+/**
+ * Counts the matching alerts by name. The query uses the matchers exactly as they are saved.
+ * @param {string[]} wanted
+ * @returns {Promise<List>}
+ */
+export async function matchingAlerts(wanted) {
+  const filter = wanted.map(one => ["filter", matchers.write(matchers.parse(one))]);
+  return callApi(`api/tocsin/v1/alerts?${new URLSearchParams([["by", "alertname"], ["groups", String(MAX_LISTED)], ["alerts", "0"], ...filter])}`);
+}
+
+/**
+ * Describes the alerts that a silence would mute right now.
+ * @param {string[]} wanted
+ * @param {string} id ID of the silence being edited, or "".
+ * @param {List} found The result of matchingAlerts.
+ * @returns {Promise<string>}
+ */
+export async function describeEffect(wanted, id, found) {
+  if (!edge) return globalPreview(wanted, id);
+  const names = found.groups.slice(0, MAX_NAMED).map(g => g.labels.alertname || "(no name)").join(", ");
+  return previewSentence(found.alerts, names + (found.matching_groups > MAX_NAMED ? " …" : ""));
+}
+
+/**
+ * Lists the matching alerts by name, with links to the alerts view.
+ * @param {string[]} wanted
+ * @param {List} [found]
+ * @returns {HTMLElement}
+ */
+export function alertList(wanted, found) {
+  if (!found) return element("p", { class: "empty" }, wanted.length ? "No preview is available." : "Alerts that match appear here.");
+  if (!found.groups.length) return element("p", { class: "empty" }, "No firing alerts match.");
+  const left = found.matching_groups - found.groups.length;
+  return element("ul", { class: "plain list matching-alerts" },
+    ...found.groups.map(g => element("li", { class: "item" },
+      element("a", { href: `#/alerts?${matchers.filter([...new Set([...wanted, ...matchers.of(g.labels)])])}` }, g.labels.alertname || "(no name)"),
+      element("span", { class: "soft nowrap" }, count(g.alerts, "alert")))),
+    ...(left > 0 ? [element("li", { class: "item soft" }, count(left, "more alert name"))] : []));
+}
