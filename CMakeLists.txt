@@ -98,6 +98,17 @@ function(tocsin_library name)
     target_link_libraries(${name} PUBLIC tocsin_flags)
 endfunction()
 
+# Declares that a source file embeds the given files with .incbin.
+function(tocsin_embed source)
+    # Link-time optimization cannot see the symbols that top-level assembly defines, and separates them from the code that uses them.
+    set(options -fno-lto)
+    if(CMAKE_C_COMPILER_LAUNCHER AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+        # ccache's depend mode cannot see the embedded files. ccache never caches a command with this option.
+        list(APPEND options -save-temps=obj)
+    endif()
+    set_source_files_properties(${source} PROPERTIES OBJECT_DEPENDS "${ARGN}" COMPILE_OPTIONS "${options}")
+endfunction()
+
 # The libraries form layers, and each links only against lower layers: base <- core <- io <- daemon <- executables.
 tocsin_library(base common/base)
 target_link_libraries(base PUBLIC PkgConfig::JSONC PkgConfig::YAML PkgConfig::RE2 OpenSSL::Crypto)
@@ -125,10 +136,12 @@ foreach(source IN LISTS web)
         DEPENDS ${source} ${flatten_imports} ${strip_comments} VERBATIM)
 endforeach()
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/web)
-set_source_files_properties(common/core/web/assets.c PROPERTIES OBJECT_DEPENDS "${served}"
+tocsin_embed(common/core/web/assets.c ${served})
+set_source_files_properties(common/core/web/assets.c PROPERTIES
     COMPILE_DEFINITIONS "WEB_FOLDER=\"${CMAKE_BINARY_DIR}/web\";WEB_FILES=\"${CMAKE_BINARY_DIR}/web_files.inc\"")
 file(GLOB openapi CONFIGURE_DEPENDS common/openapi/*)
-set_source_files_properties(common/core/web/openapi.c PROPERTIES OBJECT_DEPENDS "${openapi}"
+tocsin_embed(common/core/web/openapi.c ${openapi})
+set_source_files_properties(common/core/web/openapi.c PROPERTIES
     COMPILE_DEFINITIONS "OPENAPI_DIRECTORY=\"${CMAKE_SOURCE_DIR}/common/openapi\"")
 tocsin_library(edge_core edge/core)
 target_link_libraries(edge_core PUBLIC core PkgConfig::LZ4)
@@ -141,14 +154,7 @@ tocsin_library(daemon common/daemon)
 target_link_libraries(daemon PUBLIC core io)
 tocsin_library(global_io global/io)
 target_link_libraries(global_io PUBLIC global_core io PkgConfig::PQ)
-set_source_files_properties(global/io/postgres_schema.c PROPERTIES OBJECT_DEPENDS
-    ${CMAKE_SOURCE_DIR}/global/io/postgres_schema.sql)
-
-# These files embed other files with .incbin, which ccache's depend mode cannot see. ccache never caches a command with this option.
-if(CMAKE_C_COMPILER_LAUNCHER AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
-    set_property(SOURCE common/core/web/assets.c common/core/web/openapi.c global/io/postgres_schema.c APPEND PROPERTY
-        COMPILE_OPTIONS -save-temps=obj)
-endif()
+tocsin_embed(global/io/postgres_schema.c ${CMAKE_SOURCE_DIR}/global/io/postgres_schema.sql)
 
 set(TOCSIN_COMMIT "" CACHE STRING "The commit that --version prints, if the sources are neither a clone nor from git archive")
 add_custom_target(find_commit BYPRODUCTS ${CMAKE_BINARY_DIR}/commit.c

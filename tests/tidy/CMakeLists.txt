@@ -12,6 +12,8 @@ add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoin
 add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_decide COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/decide.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(tidy_endpoints tidy_oracle tidy_decide PROPERTIES LABELS tidy TIMEOUT 60)
+add_test(NAME tidy_lto COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lto.py ${CMAKE_BINARY_DIR})
+set_tests_properties(tidy_lto PROPERTIES LABELS tidy TIMEOUT 300)
 add_test(NAME tidy_ansible COMMAND ansible-lint --nocolor --strict --project-dir . rollout.yml renew.yml roles/tocsin
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/ansible)
 set_tests_properties(tidy_ansible PROPERTIES LABELS tidy TIMEOUT 300
