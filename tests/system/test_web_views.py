@@ -22,6 +22,7 @@ LONG = os.environ.get("TOCSIN_LONG") == "1"
 SEED, VALUES = int(os.environ.get("SEED", "1")), 500
 PHONE, DESKTOP = (360, 740), (1280, 800)
 NEW = "PowerLost"
+TRIGGERED = "PaymentGatewayTimeouts"  # No one has responded to this incident, and its site is reachable.
 pytestmark = pytest.mark.skipif(browser.missing != "", reason=browser.missing)
 
 
@@ -39,12 +40,12 @@ class Night:
         steps = [{"type": kind, "value": codes.get(key, key)} for key in keys for kind in ("keyDown", "keyUp")]
         self.screen.ask("POST", "/actions", {"actions": [{"type": "key", "id": "keys", "actions": steps}]})
 
-    def tab_to(self, condition: str) -> None:
+    def move_to(self, condition: str, key: str = "Tab") -> None:
         for _ in range(40):
             if self.at(condition):
                 return
-            self.press("Tab")
-        raise AssertionError(f"the Tab key does not reach {condition}")
+            self.press(key)
+        raise AssertionError(f"the {key} key does not reach {condition}")
 
     def at(self, expression: str) -> Any:
         """Evaluates an expression in which `e` is the focused element."""
@@ -184,24 +185,23 @@ def test_the_main_tasks_work_by_keyboard(night: Night) -> None:
     screen.until("Active and pending")
     night.press("/", "x", "Escape")  # Leaves the field, so that the shortcuts work.
     night.press("i")
-    screen.until("open incidents")
+    screen.until(TRIGGERED)
     night.press("j")
     first = night.at("e.textContent")
     assert first and night.at("e.tagName") == "A"
     assert night.at("getComputedStyle(e).outlineStyle") != "none", "the focus is not visible"
     night.press("j")
-    second = night.at("e.textContent")
-    assert second != first
-    lines = "return document.querySelectorAll('main a.name').length"
-    count = screen.run(lines)
-    world.fire("fra1", [alert(NEW, "ups1.fra1", "critical", "network", 0, "on battery")])
-    wait_for("the new incident", 60, lambda: screen.run(lines) > count)
-    assert night.at("e.textContent") == second, "the focus was lost"
-    total = len(world.cluster.incidents("g1", "?state=open"))
-    told = "return document.getElementById('voice').textContent"
-    wait_for("the new count to be announced", 30, lambda: f"{total} open incidents" in screen.run(told))
-
+    assert night.at("e.textContent") != first
+    night.press("k")
+    night.move_to(f"e.textContent.startsWith('{TRIGGERED}')", "j")  # The order of the list depends on timing.
     title = night.at("e.textContent")
+    world.fire("fra1", [alert(NEW, "ups1.fra1", "critical", "network", 0, "on battery")])
+    screen.until(NEW)
+    assert night.at("e.textContent") == title, "the focus was lost"
+    told = "return document.getElementById('voice').textContent"
+    wait_for("the new count to be announced", 30,
+             lambda: f"{len(world.cluster.incidents('g1', '?state=open'))} open incidents" in screen.run(told))
+
     night.press("Enter")
     wait_for(title, 60, lambda: screen.run("return document.querySelector('h1').textContent") == title)
     assert night.at("e.tagName") == "H1"
@@ -219,11 +219,11 @@ def test_the_main_tasks_work_by_keyboard(night: Night) -> None:
     wait_for("the beginning of the form", 20, lambda: night.at("e.tagName") == "H1")
     night.press("Tab", *f'alertname="{NEW}"', "Tab")
     screen.until(f"This silence affects 1 alert: {NEW}.")
-    night.tab_to("e.id === 'comment'")
+    night.move_to("e.id === 'comment'")
     night.press(*"the battery is new", "Enter")
     screen.until("the battery is new")
     wait_for("the beginning of the new silence", 20, lambda: night.at("e.tagName") == "H1")
-    night.tab_to("e.textContent === 'Expire'")
+    night.move_to("e.textContent === 'Expire'")
     night.press("Enter")
     screen.until("Recreate")
     assert night.at("e !== document.body"), "the focus was lost"
