@@ -1,6 +1,6 @@
 # Runs the edges of one site and the global nodes in the same cluster, and sets every available value.
 image:
-  tag: "0.4.0"
+  tag: "0.5.0"
   pullPolicy: Always
   pullSecrets: [{name: registry}]
 
