@@ -20,9 +20,10 @@ import told
 import yaml
 from cluster import Receiver, request, wait_for
 from hosts import FOLDER, ROOT, Host, Machine, Tree, bare_system, blocks, debs, needs, netns, package
+from released import BY_VERSION
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
-RELEASED = "d703e0e"  # it has no packaging of its own: that of today is put beside its sources
+RELEASED = BY_VERSION["0.1.0"].commit  # This release has no packaging, so the test adds the current one.
 SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
 EDGES = ["e1", "e2"]
 PORT = 8080  # of the receiver

@@ -11,7 +11,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../sys
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system/access"))
 
 
-@pytest.fixture(params=RUN, ids=lambda release: release.commit)
+@pytest.fixture(params=RUN, ids=lambda release: release.version)
 def release(request: pytest.FixtureRequest) -> Release:
     if not request.param.is_built():
         pytest.skip("the released programs were not built")

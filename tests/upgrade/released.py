@@ -1,13 +1,15 @@
 """Builds the programs of the released commits, unoptimized: FOLDER/COMMIT/source is the tree, and FOLDER/COMMIT/build has the programs.
 
 usage: released.py FOLDER
-Builds only the latest release, unless TOCSIN_LONG is 1.
+The releases come from the table in CHANGELOG.md. Builds only the latest one that has a commit, unless TOCSIN_LONG is 1.
 Exits 77, which skips the tests, if the clone lacks a commit (a shallow clone).
 """
 
 import os
+import re
 import subprocess
 import sys
+from pathlib import Path
 from typing import NamedTuple
 
 PROGRAMS = ["tocsin-edge", "tocsin-global", "tocsinctl"]
@@ -15,8 +17,14 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 
 
 class Release(NamedTuple):
-    commit: str
-    needs_downgrade: bool  # whether it opens our databases only after `tocsinctl downgrade`
+    version: str
+    commit: str  # Empty in the release's own tree, because a commit cannot contain its hash.
+    database_format: int
+
+    @property
+    def needs_downgrade(self) -> bool:
+        """Whether the release opens the current databases only after `tocsinctl downgrade`."""
+        return self.database_format < BY_VERSION[VERSIONS[-1]].database_format
 
     @property
     def source(self) -> str:
@@ -26,17 +34,31 @@ class Release(NamedTuple):
     def programs(self) -> str:
         return os.path.join(os.environ["RELEASED"], self.commit, "build")
 
-    def precedes(self, commit: str) -> bool:
-        commits = [release.commit for release in RELEASES]
-        return commits.index(self.commit) < commits.index(commit)
+    def precedes(self, version: str) -> bool:
+        return VERSIONS.index(self.version) < VERSIONS.index(version)
 
     def is_built(self) -> bool:
         return all(os.path.exists(os.path.join(self.programs, name)) for name in PROGRAMS)
 
 
-RELEASES = [Release("d703e0e", needs_downgrade=True), Release("bb1f43ce", needs_downgrade=False),
-            Release("f9fec7c1", needs_downgrade=False), Release("dcfee7e4", needs_downgrade=False),
-            Release("13c7daae", needs_downgrade=False)]
+def read_table() -> list[Release]:
+    """Returns the releases in the changelog's table, oldest first. An invalid row is an error, so that no release goes untested."""
+    section = Path(ROOT, "CHANGELOG.md").read_text(encoding="utf-8").split("\n## Releases\n")[1].split("\n## ")[0]
+    rows = [line for line in section.splitlines() if "|" in line][2:]
+    releases = []
+    for row in reversed(rows):
+        match = re.fullmatch(r"\| ([\d.]+) \| [\d-]+ \| (?:`([0-9a-f]{7,40})`|-) \| [^|]+ \| (\d+) \|", row)
+        if match is None:
+            raise ValueError(f"CHANGELOG.md has an invalid row in its table of releases: {row}")
+        if match[2] is None and row != rows[0]:
+            raise ValueError(f"CHANGELOG.md lacks the commit of release {match[1]}; add it to the table")
+        releases.append(Release(match[1], match[2] or "", int(match[3])))
+    return releases
+
+
+BY_VERSION = {release.version: release for release in read_table()}
+VERSIONS = list(BY_VERSION)
+RELEASES = [release for release in BY_VERSION.values() if release.commit]
 # The releases whose programs the tests run. test_stores.py opens the databases of all releases without their programs.
 RUN = RELEASES if os.environ.get("TOCSIN_LONG") == "1" else RELEASES[-1:]
 

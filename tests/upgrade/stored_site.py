@@ -1,7 +1,7 @@
 """One edge and one global node whose databases are kept in stores/, so that the tests need not build the release that wrote them.
 
-usage: stored_site.py COMMIT PROGRAMS
-Runs the programs of a release, and writes stores/COMMIT.tar.xz. The archive has both data directories, and what the API returned.
+usage: stored_site.py VERSION PROGRAMS
+Runs the programs of a release, and writes stores/VERSION.tar.xz. The archive has both data directories, and what the API returned.
 """
 
 import json
@@ -82,10 +82,10 @@ class StoredSite(Cluster):
             for name, history in (("edge history", request(edge + "/api/tocsin/v1/history?limit=1000")),
                                   ("global history", self.ask("g1", "/api/v1/history?limit=1000"))):
                 found[name] = select(history[1]["lines"], "at_ms", "what", "fp", "incident")
-        return {kind: items for kind, items in found.items() if items}  # The API of d703e0e lacks some of these.
+        return {kind: items for kind, items in found.items() if items}  # The API of 0.1.0 lacks some of these.
 
 
-def populate(c: StoredSite, commit: str) -> None:
+def populate(c: StoredSite, version: str) -> None:
     silence = {"matchers": [{"name": "alertname", "value": "Silenced", "isRegex": False}], "createdBy": "a", "comment": "b",
                "startsAt": "2020-01-01T00:00:00Z", "endsAt": FOREVER}
     assert request(c.edge_url("fra1", "e1") + "/api/v2/silences", silence)[0] == 200
@@ -95,9 +95,9 @@ def populate(c: StoredSite, commit: str) -> None:
     wait_for("the pages", PATIENCE_S, lambda: len(set(c.paged())) == 3)
     path = f"/api/v1/incidents/{c.incident('Acknowledged')['id']}"
     assert c.ask("g1", f"{path}/ack", {"comment": "On it"})[0] == 200
-    if commit != "d703e0e":
+    if version != "0.1.0":
         assert c.ask("g1", f"{path}/note", {"comment": "The disk is ordered"})[0] == 200
-    if commit not in ("d703e0e", "bb1f43ce"):
+    if version not in ("0.1.0", "0.2.0"):
         manual = c.ask("g1", "/api/v1/incidents", {"title": "Water leak", "team": "root"})[1]
         wait_for("the page", PATIENCE_S, lambda: "ManualIncident" in c.paged())
         assert c.ask("g1", f"/api/v1/incidents/{manual['id']}/ack", {})[0] == 200
@@ -105,18 +105,18 @@ def populate(c: StoredSite, commit: str) -> None:
     wait_for("the resolve", PATIENCE_S, lambda: c.incident("Resolved")["state"] == "resolved")
 
 
-def record(commit: str, programs: str) -> None:
+def record(version: str, programs: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
-        c = StoredSite(Path(folder), programs, has_history=commit != "d703e0e")
+        c = StoredSite(Path(folder), programs, has_history=version != "0.1.0")
         try:
             c.start_all()
-            populate(c, commit)
+            populate(c, version)
             c.write("state.json", json.dumps(c.state(), indent=1))
             for name in "fra1/e1", "g1":
                 assert c.kill(name, signal.SIGTERM) == 0
         finally:
             c.close()
-        with tarfile.open(STORES / f"{commit}.tar.xz", "w:xz") as archive:
+        with tarfile.open(STORES / f"{version}.tar.xz", "w:xz") as archive:
             for name in *DATA, "state.json":  # A node creates its secret again, so the archive needs none.
                 archive.add(os.path.join(folder, name), name, filter=lambda member: None if member.name.endswith(".key") else member)
 

@@ -12,10 +12,10 @@ import phones
 import pytest
 from cluster import Receiver, wait_for
 from phones import NUMBERS, Phones, names
-from released import RELEASES, RUN
+from released import BY_VERSION, RUN
 from test_nodes import PATIENCE_S, Mixed
 
-RELEASE = next(release for release in RELEASES if release.commit == "bb1f43ce")
+RELEASE = BY_VERSION["0.2.0"]
 SITE = "fra1"
 STORM = 50
 ALERTMANAGER_YML = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
@@ -35,7 +35,7 @@ escalation_policies: [{name: default, steps: [{notify: [{role: primary}, {user: 
 @pytest.fixture(name="c")
 def make_cluster(tmp_path: Path) -> Iterator[Mixed]:
     if RELEASE not in RUN or not RELEASE.is_built():
-        pytest.skip("needs TOCSIN_LONG=1 and the programs of bb1f43ce")
+        pytest.skip("needs TOCSIN_LONG=1 and the programs of 0.2.0")
     c = Mixed(tmp_path, RELEASE)
     c.sites, c.federation_extra = {SITE: c.sites[SITE]}, DUTY
     c.make_pki()

@@ -22,8 +22,8 @@ access: {accounts: [USER], grants: [{role: admin, team: root, users: [USER]}]}
 
 
 def test_an_older_node_blocks_saving_and_keeps_its_stored_edits(tmp_path: Path, release: Release) -> None:
-    if release.commit != "13c7daae":
-        pytest.skip("13c7daae is the latest release without edits")
+    if release.version != "0.4.1":
+        pytest.skip("0.4.1 is the latest release without edits")
     c = Cluster(tmp_path, NEW, free_port_base(10), {}, ["g1", "g2"])
     c.make_pki()
     c.write_configs(GLOBAL_YML, "")

@@ -57,7 +57,7 @@ def escalate_through_versions(c, receiver):
 
 
 def test_each_step_and_each_successor_is_paged_once(tmp_path, release):
-    if release.precedes("dcfee7e4"):
+    if release.precedes("0.4.0"):
         pytest.skip("the earlier releases do not have all of these requests")
     c = Mixed(tmp_path, release)
     c.make_pki()

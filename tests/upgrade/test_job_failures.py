@@ -11,8 +11,8 @@ JOBS = [f"job{n}" for n in range(8)]  # Enough jobs for each node to be the pref
 
 
 def test_an_earlier_release_neither_records_a_failure_as_a_success_nor_loses_its_page(tmp_path: Path, release: Release) -> None:
-    if release.commit != "bb1f43ce":
-        pytest.skip("only bb1f43ce has heartbeat monitors that cannot report failures")
+    if release.version != "0.2.0":
+        pytest.skip("only 0.2.0 has heartbeat monitors that cannot report failures")
     c = Mixed(tmp_path, release)
     receiver = Receiver(c.port("receiver"), c.path("rows.jsonl"))
 

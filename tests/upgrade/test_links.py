@@ -16,8 +16,8 @@ BOTH_TIERS = pytest.mark.parametrize("nodes", [["g1"], [EDGE, PEER]], ids=["glob
 
 @pytest.fixture(name="c")
 def make_site(tmp_path: Path, release: Release):
-    if release.precedes("dcfee7e4"):
-        pytest.skip("dcfee7e4 represents the releases whose links do not name their message")
+    if release.precedes("0.4.0"):
+        pytest.skip("0.4.0 represents the releases whose links do not name their message")
     with closing(OnePhone(tmp_path)) as c:
         yield c
 

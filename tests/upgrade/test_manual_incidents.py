@@ -11,8 +11,8 @@ REQUEST = {"title": "Water leak", "team": "root", "idempotency_key": "k"}
 
 
 def test_an_earlier_release_blocks_creation_and_keeps_an_existing_incident_open(tmp_path: Path, release: Release) -> None:
-    if release.commit != "bb1f43ce":
-        pytest.skip("bb1f43ce is the latest release without manual incidents")
+    if release.version != "0.2.0":
+        pytest.skip("0.2.0 is the latest release without manual incidents")
     c = Mixed(tmp_path, release)
     receiver = Receiver(c.port("receiver"), c.path("rows.jsonl"))
     c.upgraded.add("g1")

@@ -90,7 +90,7 @@ def test_every_configuration_that_was_good_is_good(tmp_path: Path, release: Rele
 
 def test_the_example_files_still_pass_strict(release: Release) -> None:
     examples = f"{release.source}/deploy/examples"
-    if release.commit == "d703e0e":
+    if release.version == "0.1.0":
         pytest.skip("this release has no example files")
     status, output = run(NEW, "tocsinctl", "check-config", "--strict", "--federation.config", f"{examples}/federation.yml",
                          "--global.config", f"{examples}/global.yml", f"{examples}/alertmanager.yml")
@@ -99,7 +99,7 @@ def test_the_example_files_still_pass_strict(release: Release) -> None:
 
 def test_the_files_of_a_small_installation_still_pass_strict(tmp_path: Path, release: Release) -> None:
     c = Cluster(tmp_path, release.programs, free_port_base(10), {"fra1": ["e1"]}, ["g1"])
-    if release.commit == "bb1f43ce":  # this release requires standby for --strict
+    if release.version == "0.2.0":  # this release requires standby for --strict
         c.federation_extra = "standby: {steps: [{notify: [{receiver: team}]}]}\n"
     c.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
     files = ["--federation.config", c.path("fra1-e1.yml"), "--global.config", c.path("global.yml"), c.path("alertmanager.yml")]

@@ -9,19 +9,21 @@ import pytest
 from api_world import CALLERS, CERTIFICATES, TOKENS, both_tiers, routes
 from released import Release
 
-# bb1f43ce has neither sessions nor tokens, so one token stands for all credentials that it does not know.
+# 0.2.0 has neither sessions nor tokens, so one token stands for all credentials that it does not know.
 OLD_CALLERS = [caller for caller in CALLERS if "session" not in caller and caller not in TOKENS[1:]]
-# The routes that bb1f43ce does not have.
+# The routes that 0.2.0 does not have.
 NEW = re.compile(r"/digests/|/session|/auth/|/audit|/openapi|/team-files|/simulate|/fail|/snooze|/shifts|/test-page|/GetStatus"
                  r"|/teams/|/team-tree|/incident-counts|/me$|/targets$|/node$|/report$|/postmortem$"
                  r"|/senders/|^edge \w+ /(v2|generic|webhooks)/"
                  r"|^global POST /api/v1/(incidents|ntfy|slack|telegram)$|^edge POST .*/acts$")
-# The routes that were added in dcfee7e4.
-LATE_ROUTES = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
-               "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
-               "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
-# The paths that no release has.
-UNRELEASED = re.compile(r"/api/v1/(edits|editors|standby|sms|full-names|postmortem|users(/\{name\}(/profile|/contact-code)?)?$)")
+# The routes that were added in 0.4.0.
+ADDED_IN_0_4 = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v2/alerts/{id}/details", "POST /integration/{key}/enqueue",
+                "GET /api/v1/overrides", "POST /api/v1/overrides", "POST /api/v1/overrides/preview", "GET /api/v1/substitutes",
+                "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
+# The paths that were added in 0.5.0.
+ADDED_IN_0_5 = re.compile(r"/api/v1/(edits|editors|standby|sms|full-names|postmortem|users(/\{name\}(/profile|/contact-code)?)?$)")
+# The routes that no release has, each as "METHOD PATH".
+UNRELEASED: list[str] = []
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
@@ -29,10 +31,11 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
     with both_tiers(directory, programs=programs, digests=False) as worlds:
         def record(tier: str, setup: str, callers: Iterable[str] = OLD_CALLERS) -> None:
             for method, path in routes(tier):
-                is_missing = release.precedes("dcfee7e4") and f"{method} {path}" in LATE_ROUTES
-                is_missing |= release.precedes("13c7daae") and (path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/"))
-                is_missing |= bool(UNRELEASED.match(path))
-                if not is_missing and (release.commit != "bb1f43ce" or not NEW.search(f"{tier} {method} {path}")):
+                is_missing = release.precedes("0.4.0") and f"{method} {path}" in ADDED_IN_0_4
+                is_missing |= release.precedes("0.4.1") and (path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/"))
+                is_missing |= release.precedes("0.5.0") and bool(ADDED_IN_0_5.match(path))
+                is_missing |= f"{method} {path}" in UNRELEASED
+                if not is_missing and (release.version != "0.2.0" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
 
         # Escalating must page someone besides the caller (M4), whatever the caller's permissions are.
@@ -52,7 +55,7 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
 
 
 def test_every_caller_gets_the_same_status_as_before(tmp_path: Path, release: Release) -> None:
-    if release.commit == "d703e0e":
+    if release.version == "0.1.0":
         pytest.skip("this release has no standby and no team members")
     before, after = statuses(tmp_path / "before", release.programs, release), statuses(tmp_path / "after", os.environ["PROGRAMS"], release)
     print(f"compared {len(before)} statuses")

@@ -72,7 +72,7 @@ class TwoHosts(Mixed):
 
 @pytest.fixture(name="c")
 def make_site(tmp_path: Path, release: Release) -> Iterator[TwoHosts]:
-    if release.precedes("13c7daae"):
+    if release.precedes("0.4.1"):
         pytest.skip("the acknowledgements of this release do not list firings")
     with closing(TwoHosts(tmp_path, release)) as c:
         yield c

@@ -7,8 +7,8 @@ from test_nodes import ALERTMANAGER_YML, GLOBAL_YML, PATIENCE_S, Mixed
 
 
 def test_older_nodes_are_unknown_and_never_page_for_a_probe(tmp_path, release):
-    if release.commit not in ("d703e0e", "bb1f43ce", "f9fec7c1"):
-        pytest.skip("f9fec7c1 is the latest release without status checks")
+    if not release.precedes("0.4.0"):
+        pytest.skip("0.3.0 is the latest release without status checks")
     c = Mixed(tmp_path, release)
     receiver = Receiver(c.port("receiver"), c.path("rows.jsonl"))
     edges = [f"{site}/{edge}" for site, names in c.sites.items() for edge in names]

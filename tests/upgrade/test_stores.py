@@ -5,12 +5,13 @@ import json
 import os
 import signal
 import sqlite3
+import subprocess
 import tarfile
 from pathlib import Path
 
 import pytest
 from cluster import wait_for
-from released import RELEASES, Release
+from released import RELEASES, VERSIONS, Release
 from stored_site import DATA, PATIENCE_S, STORES, StoredSite
 
 
@@ -19,9 +20,14 @@ def format_of(directory: Path) -> object:
         return db.execute("PRAGMA user_version").fetchall(), db.execute("SELECT name, sql FROM sqlite_master ORDER BY name").fetchall()
 
 
-@pytest.mark.parametrize("writer", RELEASES, ids=lambda release: release.commit)
+def test_the_table_of_releases_has_the_current_version() -> None:
+    output = subprocess.check_output([Path(os.environ["PROGRAMS"], "tocsin-edge"), "--version"], text=True)
+    assert output.splitlines()[0] == f"tocsin-edge, version {VERSIONS[-1]}"
+
+
+@pytest.mark.parametrize("writer", RELEASES, ids=lambda release: release.version)
 def test_the_databases_of_a_release_open_completely(tmp_path: Path, writer: Release) -> None:
-    with tarfile.open(STORES / f"{writer.commit}.tar.xz") as archive:
+    with tarfile.open(STORES / f"{writer.version}.tar.xz") as archive:
         archive.extractall(tmp_path)
         archive.extractall(tmp_path / "original")
     stored = json.loads((tmp_path / "state.json").read_text())
