@@ -26,6 +26,12 @@ struct position {
     unsigned first_paging_step;
 };
 
+/* Returns whether the position pages the last acknowledger ahead of the policy (M4). */
+static inline bool position_pages_acker(const struct position *at)
+{
+    return at->to_acker && !at->to_assignee;
+}
+
 /* Returns the index of the position's step in a policy that now begins with a `wait` step or not
  * (M4). It is -1 for a `wait` step that a reload has removed. */
 int position_step(const struct position *at, bool policy_waits);

@@ -63,7 +63,7 @@ static bool answers_may_expire(const struct run_state *in)
 
     if (in->firings.is_resolved || !answers_exist(facts))
         return false;
-    if (answers_stop_run(facts) || (facts->at.to_acker && !facts->at.to_assignee))
+    if (answers_stop_run(facts) || position_pages_acker(&facts->at))
         return true;
     /* M3: after a finished run, the end of an answer pages only for the answer's own firings. */
     if (!ack_list_covers_unsuppressed(&facts->acks))
@@ -110,19 +110,21 @@ bool restart_is_pending(const struct shared_incident *facts)
         return facts->restart.run > at->run;
     if (at->follows_answer && facts->restart.skip[0] != '\0')
         return !answers_exist(facts);
-    return at->run > 0 && at->to_acker && !at->to_assignee && !answers_exist(facts);
+    return at->run > 0 && position_pages_acker(at) && !answers_exist(facts);
 }
 
 bool answers_leave_no_run(const struct shared_incident *facts, bool had_stopped)
 {
-    return had_stopped ? !answers_stop_run(facts)
-                       : facts->at.to_acker && !facts->at.to_assignee && !answers_exist(facts);
+    if (had_stopped)
+        return !answers_stop_run(facts);
+    return position_pages_acker(&facts->at) && !answers_exist(facts);
 }
 
 /* ---- the facts that end answers ---- */
 
 static void end_answer(const struct decide_input *in, const struct ack *a, struct new_facts *ret)
 {
+    REQUIRE(in->violations, !a->revoked);
     add_indexed(ret, FACT_ANSWER_ENDED, (size_t)(a - in->facts->shared.acks.v));
 }
 
@@ -208,19 +210,25 @@ void rule_missed_answer(const struct decide_input *in, struct new_facts *ret)
 /* R6: an answer ends when its user is removed. */
 void rule_removed_user(const struct decide_input *in, struct new_facts *ret)
 {
+    if (in->facts->resolved)
+        return;
     VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
-        if (ret->n == 0 && !in->facts->resolved && !a->revoked && a->by_user &&
-            !user_is(in, str_from(a->user), USER_HAS_ACCESS))
-            end_answer(in, a, ret);
+        if (a->revoked)
+            continue;
+        /* A name that was never in the configuration has not been removed from it. */
+        if (!a->by_user)
+            continue;
+        if (user_is(in, str_from(a->user), USER_HAS_ACCESS))
+            continue;
+        end_answer(in, a, ret);
+        return;
     }
 }
 
 /* M3, M4: outlived answers begin a run, unless one is still paging for other firings. */
 static bool outlived_answers_begin_run(const struct decide_input *in)
 {
-    const struct position *at = &in->facts->shared.at;
-
-    if (is_answered(in) || (at->to_acker && !at->to_assignee))
+    if (is_answered(in) || position_pages_acker(&in->facts->shared.at))
         return true;
     if (!in->run_has_finished)
         return false;

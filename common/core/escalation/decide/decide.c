@@ -2,6 +2,9 @@
 
 static struct run_state run_state_of(const struct decide_input *in, const char *skip)
 {
+    REQUIRE(in->violations, in->facts->shared.at.phase < ARRAY_SIZE(in->policies));
+    REQUIRE(in->violations, in->policies[in->facts->shared.at.phase].steps_n > 0);
+    REQUIRE(in->violations, in->firings.is_resolved == in->facts->resolved);
     return (struct run_state){.facts = &in->facts->shared,
                               .step = outcome_of(in),
                               .firings = in->firings,
@@ -18,14 +21,53 @@ static struct run_state run_state_of(const struct decide_input *in, const char *
 static enum run_pause pause_at_unreachable_sites(const struct decide_input *in,
                                                  const struct position *next)
 {
-    const struct incident_facts *f = in->facts;
+    const struct shared_incident *shared = &in->facts->shared;
 
+    REQUIRE(in->violations, in->sites.are_unreachable);
     if (in->sites.hold)
         return PAUSED_BY_RULE;
-    if (!in->sites.were_heard && f->shared.last_silent_round && f->shared.at.step >= 0 &&
-        next->run == f->shared.at.run && next->round != f->shared.at.round)
-        return PAUSED_AFTER_ROOT_ROUND;
-    return NOT_PAUSED;
+    /* A site has confirmed the alerts since the current step, so they were not stale then. */
+    if (in->sites.were_heard)
+        return NOT_PAUSED;
+    /* The root team's round for the stale alerts has not begun. */
+    if (!shared->last_silent_round || shared->at.step < 0)
+        return NOT_PAUSED;
+    /* A new run begins with the team again. */
+    if (next->run != shared->at.run)
+        return NOT_PAUSED;
+    /* The round has steps left. */
+    if (next->round == shared->at.round)
+        return NOT_PAUSED;
+    return PAUSED_AFTER_ROOT_ROUND;
+}
+
+static void limit_at_unreachable_sites(const struct decide_input *in,
+                                       const struct decide_request *request, struct decision *d)
+{
+    /* R1: stale alerts get only the steps of the policy. */
+    d->unnamed_page_ms = NOT_DUE;
+    if (d->next.due_mono_ms == NOT_DUE)
+        return;
+    /* R7: a step that a person has asked for does not wait for the sites. */
+    if (request->is_awaited && !is_answered(in))
+        return;
+    d->pause = pause_at_unreachable_sites(in, &d->next.at);
+    if (d->pause != NOT_PAUSED)
+        d->next.due_mono_ms = NOT_DUE;
+    else
+        d->next.due_mono_ms = max_i64(d->next.due_mono_ms, in->sites.silent_ms);
+}
+
+/* M2: a higher severity skips the spacing. The lookup is made only if a spacing can apply. */
+static bool severity_skips_spacing(const struct decide_input *in)
+{
+    const struct shared_incident *shared = &in->facts->shared;
+
+    if (shared->new_alerts.rounds == 0)
+        return false;
+    if (shared->new_alerts.n == 0 && in->firings.unnamed_since_ms == 0)
+        return false;
+    return in->lookups->severity(in->of, shared->severity_paged) > shared->severity_paged;
 }
 
 static struct next_step follow_escalation(const struct decide_input *in,
@@ -40,28 +82,17 @@ static struct next_step follow_escalation(const struct decide_input *in,
 
 struct decision decide(const struct decide_input *in)
 {
-    const struct incident_facts *f = in->facts;
-    struct run_state run = run_state_of(in, restarting_user(f));
-    bool is_spaced = f->shared.new_alerts.rounds > 0 &&
-                     (f->shared.new_alerts.n > 0 || in->firings.unnamed_since_ms != 0);
+    struct run_state run = run_state_of(in, restarting_user(in->facts));
     struct decision d;
 
-    run.severity_rose = is_spaced && in->lookups->severity(in->of, f->shared.severity_paged) >
-                                         f->shared.severity_paged;
+    run.severity_rose = severity_skips_spacing(in);
     run.step.was_reported_resolved = step_is_misinformed(in) && in->lookups->is_confirmed(in->of);
     d = rule_next(&run);
     d.next = follow_escalation(in, &run.request, d.next);
-    /* R1: stale alerts get only the steps of the policy. */
-    if (in->sites.are_unreachable)
-        d.unnamed_page_ms = NOT_DUE;
     if (in->firings.inhibited_until_ms != 0)
         d.next.due_mono_ms = max_i64(d.next.due_mono_ms, in->firings.inhibited_until_ms);
-    if (d.next.due_mono_ms != NOT_DUE && in->sites.are_unreachable &&
-        (is_answered(in) || !run.request.is_awaited)) {
-        d.pause = pause_at_unreachable_sites(in, &d.next.at);
-        d.next.due_mono_ms =
-            d.pause != NOT_PAUSED ? NOT_DUE : max_i64(d.next.due_mono_ms, in->sites.silent_ms);
-    }
+    if (in->sites.are_unreachable)
+        limit_at_unreachable_sites(in, &run.request, &d);
     d.wake_ms = min_i64(d.next.due_mono_ms, min_i64(d.answers_expire_ms, d.answers_outlived_ms));
     d.wake_ms = min_i64(d.wake_ms, d.unnamed_page_ms);
     return d;

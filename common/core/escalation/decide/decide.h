@@ -5,7 +5,7 @@
  * facts arrived. `decide` returns the state and the next wake-up. The decide_* functions return the
  * new facts and the messages owed, so that a caller computes only the part that it needs.
  *
- * A run is one escalation through the policy, and has the number `run` in a position. */
+ * A run is one escalation through the policy. */
 #pragma once
 
 #include "common/core/escalation/decide/input.h"

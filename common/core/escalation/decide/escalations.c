@@ -21,6 +21,7 @@ static bool was_paged_first(const struct decide_input *in, struct str user)
 {
     struct contacts assignees CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
+    REQUIRE(in->violations, in->facts->shared.at.to_acker);
     if (in->facts->shared.at.to_assignee) {
         add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &assignees);
         return contacts_have_user(&assignees, user);
@@ -93,6 +94,7 @@ void skip_recipients(const struct decide_input *in, const struct position *at,
 {
     struct contacts all CLEARED_CONTACTS = no_contacts(in);
 
+    REQUIRE(in->violations, at->is_escalated);
     add_steps_up_to(in, at, &all);
     VEC_EACH (&all, const struct contact, c) {
         if (c->user.n > 0 && (in->facts->shared.at.to_acker || has_escalated(in->facts, c->user)))

@@ -24,16 +24,27 @@ void rule_reminders(const struct decide_input *in, struct new_facts *ret)
 
 /* ---- the next contact method ---- */
 
-/* A page about new sites or a higher severity falls back to the step's notification rules. */
+/* Returns whether `page` can take the place of the failed page to `target`. */
 static bool is_alternative(const struct decide_input *in, const struct step_page *page,
                            const char *target, const struct reason *reason)
 {
-    return strcmp(page->target, target) != 0 &&
-           str_eq(target_user(page->target), target_user(target)) &&
-           (reasons_share_rules(&page->reason, reason) ||
-            (reason_is_growth(reason) && step_page_is_pending(page))) &&
-           target_is(in, page->target, TARGET_IS_PERSONAL) &&
-           !step_page_reached_nobody(in->facts, page) && !step_page_is_outdated(in, page);
+    /* The alternative must be another contact method of the same user. */
+    if (strcmp(page->target, target) == 0)
+        return false;
+    if (!str_eq(target_user(page->target), target_user(target)))
+        return false;
+    if (!reasons_share_rules(&page->reason, reason)) {
+        /* Only a page about new sites or a higher severity falls back to other pending pages,
+         * because it has no delayed notification rules of its own. */
+        if (!reason_is_growth(reason) || !step_page_is_pending(page))
+            return false;
+    }
+    if (!target_is(in, page->target, TARGET_IS_PERSONAL))
+        return false;
+    /* This method has failed too. */
+    if (step_page_reached_nobody(in->facts, page))
+        return false;
+    return !step_page_is_outdated(in, page);
 }
 
 /* Makes the user's next contact method due, and prefers one that can wake them. None is needed if
@@ -52,12 +63,15 @@ static void use_next_method(const struct decide_input *in, const char *target,
         wakes = target_is(in, page->target, TARGET_WAKES);
         if (wakes && is_due(in, page))
             return;
-        if (!is_due(in, page) &&
-            (next == NULL ||
-             (wakes != next_wakes ? wakes : page->due_mono_ms < next->due_mono_ms))) {
-            next = page;
-            next_wakes = wakes;
-        }
+        if (is_due(in, page))
+            continue;
+        if (next_wakes && !wakes)
+            continue;
+        /* Of two equally suitable methods, the earlier one is used. */
+        if (next != NULL && wakes == next_wakes && page->due_mono_ms >= next->due_mono_ms)
+            continue;
+        next = page;
+        next_wakes = wakes;
     }
     if (next != NULL && (next_wakes || !must_wake))
         (void)change_page(ret, FACT_PAGE_ADVANCED, next);
@@ -71,6 +85,7 @@ static void avoid_call(const struct decide_input *in, const struct step_page *pa
     struct contacts rules CLEARED_CONTACTS = no_contacts(in);
     struct str user = target_user(page->target);
 
+    REQUIRE(in->violations, page->failure == FAILURE_TOO_URGENT);
     VEC_EACH (&in->facts->notified, const struct notified_receiver, r) {
         if (step_page_is_delayed(page) && str_eq(target_user(r->name), user) &&
             deliveries_target_reached(in->facts, str_from(r->name)))
@@ -104,11 +119,12 @@ void rule_rejected_page(const struct decide_input *in, struct new_facts *ret)
 static void redial(const struct decide_input *in, const struct delivery *d, struct new_facts *ret)
 {
     struct reason reason = reason_of_redial(&d->reason, d->integration, false);
-    const struct step_page *step_page =
+    const struct step_page *earlier =
         step_page_find(&in->facts->step_pages, str_from(d->target), &reason);
     struct page_fact *page;
 
-    if (step_page != NULL && step_page->done) /* That was the redial of the previous step. */
+    REQUIRE(in->violations, !d->reason.is_redial);
+    if (earlier != NULL && earlier->done) /* That was the redial of the previous step. */
         reason = reason_of_redial(&d->reason, d->integration, true);
     page = add_page(ret, str_from(d->target), reason);
     page->is_delayed = true;
@@ -129,11 +145,15 @@ static void react(const struct decide_input *in, const struct delivery *d, struc
     const struct step_page *page =
         step_page_find(&in->facts->step_pages, str_from(d->target), &d->reason);
 
-    /* M8: the first reaction may have relied on a method whose failure was not known yet. */
-    if (d->handled && page != NULL && step_page_reached_nobody(in->facts, page) &&
-        still_matters(in, d))
-        use_next_method(in, d->target, &d->reason, true, ret);
-    if (d->handled || (!d->accepted && page == NULL)) /* The report can precede its page. */
+    REQUIRE(in->violations, d->failed);
+    if (d->handled) {
+        /* M8: the first reaction may have relied on a method whose failure was not known yet. */
+        if (page != NULL && step_page_reached_nobody(in->facts, page) && still_matters(in, d))
+            use_next_method(in, d->target, &d->reason, true, ret);
+        return;
+    }
+    /* The delivery report has arrived before its page. */
+    if (!d->accepted && page == NULL)
         return;
     add_indexed(ret, FACT_DELIVERY_HANDLED, (size_t)(d - in->facts->deliveries.v));
     if (!still_matters(in, d))

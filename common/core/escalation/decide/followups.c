@@ -18,11 +18,19 @@ static bool sent_page_is(const struct decide_input *in, const struct sent_page *
 
 bool believes_resolved(const struct decide_input *in, const struct sent_page *p)
 {
-    return !in->facts->resolved &&
-           (p->last_sent == NOTICE_RESOLVED || p->maybe_resolved_n == p->page_count) &&
-           !sent_page_is_replaced(&in->facts->paged, p) &&
-           sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED) &&
-           !sent_page_is(in, p, SENT_PAGE_WAS_CLOSED);
+    if (in->facts->resolved)
+        return false;
+    /* M8: a resolved notification that another node may have sent counts as sent. */
+    if (p->last_sent != NOTICE_RESOLVED && p->maybe_resolved_n != p->page_count)
+        return false;
+    /* The recipient has a newer page. */
+    if (sent_page_is_replaced(&in->facts->paged, p))
+        return false;
+    /* This receiver sends no resolved notifications. */
+    if (!sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED))
+        return false;
+    /* If a person has closed the page in the service, no notification has misled them. */
+    return !sent_page_is(in, p, SENT_PAGE_WAS_CLOSED);
 }
 
 static bool step_has_followed(const struct sent_page *p)
@@ -30,24 +38,39 @@ static bool step_has_followed(const struct sent_page *p)
     return p->reopened_n >= p->page_count;
 }
 
+static bool step_may_have_paged(const struct incident_facts *f, const char *target)
+{
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
+        if (!page->done && !page->maybe_sent)
+            continue;
+        /* A request's page belongs to the step only if the step is the assignee's. */
+        if (step_page_is_requested(page) && !f->shared.at.to_assignee)
+            continue;
+        if (strcmp(page->target, target) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool step_is_misinformed(const struct decide_input *in)
 {
     VEC_EACH (&in->facts->paged, struct sent_page *, p) {
-        if (step_has_followed(*p) || !believes_resolved(in, *p))
+        if (step_has_followed(*p))
             continue;
-        VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
-            if ((page->done || page->maybe_sent) && strcmp(page->target, (*p)->target) == 0 &&
-                (in->facts->shared.at.to_assignee || !step_page_is_requested(page)))
-                return true;
-        }
+        if (believes_resolved(in, *p) && step_may_have_paged(in->facts, (*p)->target))
+            return true;
     }
     return false;
 }
 
 bool decide_owes_reopening(const struct decide_input *in)
 {
-    return !in->facts->resolved && in->facts->shared.at.step >= 0 && !is_answered(in) &&
-           (run_has_lost_firings(&in->facts->shared) || step_is_misinformed(in));
+    if (in->facts->resolved || is_answered(in))
+        return false;
+    /* The first step is still to come, and pages anyway. */
+    if (in->facts->shared.at.step < 0)
+        return false;
+    return run_has_lost_firings(&in->facts->shared) || step_is_misinformed(in);
 }
 
 /* The retry of an unconfirmed page does not count, because its receiver may drop it as a duplicate.
@@ -66,14 +89,23 @@ static bool is_waiting(const struct decide_input *in)
 {
     const struct position *at = &in->facts->shared.at;
 
-    return in->policies[0].waits && at->phase == 0 && position_step(at, true) == 0 &&
-           !at->to_acker && in->facts->notified.n == 0;
+    if (!in->policies[0].waits)
+        return false;
+    /* The run is before or after the team's policy. */
+    if (at->to_acker || at->phase != 0)
+        return false;
+    /* The run has already paged someone, for example in an earlier round. */
+    if (in->facts->notified.n > 0)
+        return false;
+    return position_step(at, true) == 0;
 }
 
 static int64_t reopened_notice_ms(const struct decide_input *in, const struct sent_page *p)
 {
-    if (!believes_resolved(in, p) || in->firings.is_suppressed ||
-        (!in->firings.is_one_problem && answers_precede_end(&in->facts->shared)))
+    if (!believes_resolved(in, p) || in->firings.is_suppressed)
+        return NOT_DUE;
+    /* R6: the answers are about to end, and a page follows. */
+    if (!in->firings.is_one_problem && answers_precede_end(&in->facts->shared))
         return NOT_DUE;
     if (is_answered(in))
         return in->firings.reopened_ms;
@@ -84,16 +116,20 @@ static int64_t reopened_notice_ms(const struct decide_input *in, const struct se
 
 /* ---- answers, reassignments and resolves ---- */
 
-/* A requested responder must still respond. The user who answered needs no notification, unless
- * their page stays open in a service or still has its button. */
+/* Returns whether the recipient is notified of the answer. */
 static bool must_learn_of(const struct decide_input *in, const struct sent_page *p,
                           const struct ack *a)
 {
-    bool has_answered =
-        p->key[0] == '\0' && a->user[0] != '\0' && str_eq_c(target_user(p->target), a->user);
-
-    return !requests_await_target(in->facts, p->target) &&
-           (!has_answered || sent_page_is(in, p, SENT_PAGE_SHOWS_BUTTON));
+    /* A requested responder must still respond. */
+    if (requests_await_target(in->facts, p->target))
+        return false;
+    /* The page stays open in a service until the service is notified. */
+    if (p->key[0] != '\0')
+        return true;
+    if (a->user[0] == '\0' || !str_eq_c(target_user(p->target), a->user))
+        return true;
+    /* The user who answered needs a notification only to remove the button. */
+    return sent_page_is(in, p, SENT_PAGE_SHOWS_BUTTON);
 }
 
 /* Returns whether the incident has a new owner that does not include the recipient. */
@@ -118,6 +154,7 @@ static int64_t resolved_notice_ms(const struct decide_input *in, const struct se
     bool flapping = in->resolve.is_flapping || sent_pages_have_reopened(&in->facts->paged);
     int64_t ms = in->resolve.at_ms - (flapping ? in->resolve.backlog_ms : 0);
 
+    REQUIRE(in->violations, in->facts->resolved);
     if (in->facts->shared.forced)
         return ms;
     ms += reopen_resolved_delay_ms(flapping || !sent_page_is(in, p, SENT_PAGE_WANTS_RESOLVED),

@@ -38,10 +38,11 @@ static int64_t tried_after_ms(const struct decide_input *in, const struct step_p
 {
     if (page->tried_after_ms > 1)
         return page->tried_after_ms - (step_page_is_requested(page) ? in->request_offset_ms : 0);
-    return step_page_is_untried(page) &&
-                   (page->own || target_is(in, page->target, TARGET_GETS_DIGESTS))
-               ? in->now_ms - in->step_began_ms
-               : 0;
+    if (!step_page_is_untried(page))
+        return 0;
+    if (!page->own && !target_is(in, page->target, TARGET_GETS_DIGESTS))
+        return 0;
+    return in->now_ms - in->step_began_ms;
 }
 
 int64_t first_try_ms(const struct decide_input *in, bool of_assignee, int64_t from_ms)
@@ -49,8 +50,9 @@ int64_t first_try_ms(const struct decide_input *in, bool of_assignee, int64_t fr
     int64_t last_ms = INT64_MIN, successor_ms = INT64_MAX;
 
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
-        if (!begins_step(page) ||
-            (step_page_is_requested(page) && !(of_assignee && is_for_assignee(in->facts, page))))
+        if (!begins_step(page))
+            continue;
+        if (step_page_is_requested(page) && !(of_assignee && is_for_assignee(in->facts, page)))
             continue;
         if (page->reason.kind == REASON_SHIFT_CHANGE)
             successor_ms = min_i64(successor_ms, tried_after_ms(in, page));
@@ -102,14 +104,20 @@ bool step_page_is_outdated(const struct decide_input *in, const struct step_page
     return round_has_flag(f, f->deliveries.reopened);
 }
 
-/* Of the pages that are not due yet, only a redial and a user's first rule delay the next step. */
+/* Returns whether the page is a reason to give the current step its full delay. */
 static bool may_reach_someone(const struct decide_input *in, const struct step_page *page)
 {
-    if (step_page_is_requested(page) || step_page_reached_nobody(in->facts, page) ||
-        step_page_is_outdated(in, page) || step_page_precedes_step(in->facts, page))
+    /* The page belongs to a request or to an earlier step. */
+    if (step_page_is_requested(page) || step_page_precedes_step(in->facts, page))
         return false;
-    return page->done || is_due(in, page) || page->reason.is_redial ||
-           (page->reason.reminder == 0 && target_is(in, page->target, TARGET_IS_FIRST_RULE));
+    if (step_page_reached_nobody(in->facts, page) || step_page_is_outdated(in, page))
+        return false;
+    if (page->done || is_due(in, page))
+        return true;
+    /* Of the pages that are not due yet, only a redial and a user's first rule count. */
+    if (page->reason.is_redial)
+        return true;
+    return page->reason.reminder == 0 && target_is(in, page->target, TARGET_IS_FIRST_RULE);
 }
 
 static bool step_has_failed(const struct decide_input *in)
@@ -129,8 +137,15 @@ static bool round_is_still_reached(const struct decide_input *in)
     const struct incident_facts *f = in->facts;
 
     VEC_EACH (&f->deliveries, const struct delivery, d) {
-        if (d->accepted && !d->failed && !d->outdated && delivery_is_in_round(f, d) &&
-            d->reason.kind != REASON_REQUEST && !has_left(in, d->target))
+        if (!d->accepted || d->failed)
+            continue;
+        /* The recipient has since been notified that the incident is resolved. */
+        if (d->outdated)
+            continue;
+        /* Only the policy's own pages in this round count. */
+        if (!delivery_is_in_round(f, d) || d->reason.kind == REASON_REQUEST)
+            continue;
+        if (!has_left(in, d->target))
             return true;
     }
     if (!round_has_flag(f, f->deliveries.reached) || round_has_flag(f, f->deliveries.reopened))
@@ -172,7 +187,7 @@ static bool is_abandoned(const struct decide_input *in)
 {
     const struct incident_facts *f = in->facts;
 
-    if (!f->shared.at.to_acker || f->shared.at.to_assignee)
+    if (!position_pages_acker(&f->shared.at))
         return false;
     /* The answer ended just as this run began. */
     if (f->shared.at.run > 0 && f->shared.acks.n > 0 && !answers_exist(&f->shared))

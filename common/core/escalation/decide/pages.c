@@ -52,44 +52,78 @@ static struct reason reason_for(const struct decide_input *in, const struct next
 static bool is_repeated(const struct decide_input *in, const struct step_page *page,
                         const struct contacts *next)
 {
+    if (page->reason.kind != REASON_SHIFT_CHANGE)
+        return false;
+    /* Only the process that has recorded a page can be sure that it is unsent. */
+    if (!step_page_is_untried(page) || !page->own)
+        return false;
     VEC_EACH (next, const struct contact, c) {
-        if (page->reason.kind == REASON_SHIFT_CHANGE && step_page_is_untried(page) && page->own &&
-            str_eq_c(c->target, page->target) &&
-            page->due_mono_ms == (c->after_ms > 0 ? in->now_ms + c->after_ms : 0))
+        int64_t due_ms = c->after_ms > 0 ? in->now_ms + c->after_ms : 0;
+
+        if (str_eq_c(c->target, page->target) && page->due_mono_ms == due_ms)
             return true;
     }
     return false;
 }
 
-/* Users' notification rules continue in the next step, and so do pages that may never have been
- * tried. */
+/* Returns whether a page of the policy stays owed when the step with the recipients `next` begins.
+ */
+static bool is_carried(const struct decide_input *in, const struct step_page *page,
+                       const struct contacts *next)
+{
+    if (!step_page_is_pending(page))
+        return false;
+    /* A request keeps its own pages for as long as it is open. */
+    if (step_page_is_requested(page))
+        return false;
+    if (is_repeated(in, page, next))
+        return false;
+    /* Another process has recorded the page, and may never have tried it. */
+    if (!page->own)
+        return true;
+    /* A user's notification rules continue in the next step. */
+    if (target_is(in, page->target, TARGET_IS_PERSONAL))
+        return true;
+    /* The page may still be waiting for a digest. */
+    return target_is(in, page->target, TARGET_GETS_DIGESTS);
+}
+
 static const bool *carried_pages(const struct decide_input *in, const struct contacts *next,
                                  struct new_facts *ret)
 {
-    const struct step_pages *step_pages = &in->facts->step_pages;
-    bool *carried = ARENA_ARRAY(new_facts_arena(ret), bool, step_pages->n + 1);
+    const struct step_pages *pages = &in->facts->step_pages;
+    bool *carried = ARENA_ARRAY(new_facts_arena(ret), bool, pages->n + 1);
 
-    VEC_EACH (step_pages, const struct step_page, page)
-        carried[page - step_pages->v] =
-            step_page_is_pending(page) && !step_page_is_requested(page) &&
-            !is_repeated(in, page, next) &&
-            (!page->own || target_is(in, page->target, TARGET_IS_PERSONAL) ||
-             target_is(in, page->target, TARGET_GETS_DIGESTS));
+    for (size_t n = 0; n < pages->n; n++)
+        carried[n] = is_carried(in, &pages->v[n], next);
     return carried;
+}
+
+/* R1: returns whether the step is in the one round that the root team gets for stale alerts. */
+static bool is_in_last_silent_round(const struct decide_input *in, const struct position *next)
+{
+    const struct position *at = &in->facts->shared.at;
+
+    if (!in->sites.are_unreachable)
+        return false;
+    /* The step is not part of the root team's policy. */
+    if (!in->policies[next->phase].is_root || next->to_acker)
+        return false;
+    if (in->facts->shared.last_silent_round)
+        return true;
+    /* The round must be complete, so it counts only from its first step. */
+    return at->step < 0 || next->phase != at->phase || next->round != at->round;
 }
 
 static struct step_fact step_for(const struct decide_input *in, const struct next_step *next)
 {
     const struct incident_facts *f = in->facts;
     const struct decide_policy *p = &in->policies[next->at.phase];
-    bool begins_round = f->shared.at.step < 0 || next->at.phase != f->shared.at.phase ||
-                        next->at.round != f->shared.at.round;
-    struct step_fact ret = {
-        .at = next->at,
-        .is_low_urgency = in->urgency.is_low,
-        .is_last_silent_round = in->sites.are_unreachable && p->is_root && !next->at.to_acker &&
-                                (begins_round || f->shared.last_silent_round),
-        .is_spaced = next->cause == CAUSE_UNNAMED_FIRING || next->cause == CAUSE_UNCOVERED_FIRING};
+    struct step_fact ret = {.at = next->at,
+                            .is_low_urgency = in->urgency.is_low,
+                            .is_last_silent_round = is_in_last_silent_round(in, &next->at),
+                            .is_spaced = next->cause == CAUSE_UNNAMED_FIRING ||
+                                         next->cause == CAUSE_UNCOVERED_FIRING};
 
     ret.at.first_paging_step = 1 + p->waits;
     if (follows_team_change(f, &next->at) && !next->at.to_assignee)
@@ -97,13 +131,17 @@ static struct step_fact step_for(const struct decide_input *in, const struct nex
     return ret;
 }
 
-/* M4: a `wait` step gives an alert time to resolve. It counts as an empty step after a
- * reassignment, and for an alarm or a manual incident. */
+/* M4: returns whether the step pages no one on purpose, to give an alert time to resolve. */
 static bool waits(const struct decide_input *in, const struct position *at,
                   const struct reason *reason)
 {
-    return !at->to_acker && at->step == 0 && in->policies[at->phase].waits &&
-           reason->kind != REASON_OWNER && !in->is_alarm;
+    if (!in->policies[at->phase].waits)
+        return false;
+    /* Only the policy's first step can be a `wait` step. */
+    if (at->to_acker || at->step != 0)
+        return false;
+    /* After a reassignment, and for an alarm or a manual incident, it counts as an empty step. */
+    return reason->kind != REASON_OWNER && !in->is_alarm;
 }
 
 static void add_extent(struct new_facts *l, unsigned severity, uint64_t sites)
@@ -120,12 +158,14 @@ static bool request_pages_assignee(const struct incident_facts *f, enum step_cau
 {
     const struct incident_action *d = run_assignment(f);
 
+    if (d == NULL)
+        return false;
     VEC_EACH (&f->step_pages, const struct step_page, page) {
-        if (d != NULL && request_has_page(d, &page->reason) && step_page_is_untried(page) &&
+        if (request_has_page(d, &page->reason) && step_page_is_untried(page) &&
             !step_page_is_delayed(page))
             return true;
     }
-    return d != NULL && !cause_interrupts(cause);
+    return !cause_interrupts(cause);
 }
 
 static void finish_step(const struct decide_input *in, enum step_cause cause, struct new_facts *ret)
@@ -151,6 +191,8 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
     struct step_fact step = step_for(in, next);
     struct contacts all CLEARED_CONTACTS = decide_recipients(in, &step.at);
 
+    REQUIRE(in->violations, next->exists);
+    REQUIRE(in->violations, next->at.run >= f->shared.at.run);
     if (step.at.to_assignee && request_pages_assignee(f, next->cause))
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))
@@ -217,9 +259,11 @@ static void page_again(const struct decide_input *in, struct reason again, struc
     struct contacts all CLEARED_CONTACTS = no_contacts(in);
     struct position at = in->facts->shared.at;
 
+    REQUIRE(in->violations, !in->facts->resolved);
+    REQUIRE(in->violations, at.step >= 0);
     if (run_assignment(in->facts) != NULL && in->has_assignee)
         at.to_acker = at.to_assignee = true;
-    else if (at.to_acker && !at.to_assignee && !answers_exist(&in->facts->shared))
+    else if (position_pages_acker(&at) && !answers_exist(&in->facts->shared))
         return; /* The first step is about to follow. */
     add_position(in, &at, &all);
     VEC_EACH (&all, const struct contact, c) {

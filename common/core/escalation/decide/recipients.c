@@ -142,7 +142,6 @@ bool decide_policy_includes(const struct decide_input *in, const char *target)
     return in->facts->shared.at.to_acker || contacts_have(&all, target);
 }
 
-/* A full list may lack anyone. */
 bool run_knows_user(const struct decide_input *in, struct str user)
 {
     const struct incident_facts *f = in->facts;
@@ -151,8 +150,13 @@ bool run_knows_user(const struct decide_input *in, struct str user)
         if (d->urgent && d->at.run + 1 == f->shared.at.run && str_eq_c(user, d->by))
             return true;
     }
-    return notified_has_user(&f->notified, user) || f->notified.n >= NOTIFIED_MAX ||
-           (f->shared.restart.run == f->shared.at.run && str_eq_c(user, f->shared.restart.skip));
+    if (notified_has_user(&f->notified, user))
+        return true;
+    /* A full list may lack anyone. */
+    if (f->notified.n >= NOTIFIED_MAX)
+        return true;
+    /* M4: the run has skipped the user who unacknowledged. */
+    return f->shared.restart.run == f->shared.at.run && str_eq_c(user, f->shared.restart.skip);
 }
 
 /* ---- changes of the holder ---- */
@@ -190,9 +194,10 @@ bool decide_new_team_restarts(const struct decide_input *in)
         if (has_new_target(in, step, false))
             return true;
     }
+    if (at->step < 0)
+        return true;
     /* An incident from the root team may have had more rounds than the new policy allows. */
-    return at->step < 0 ||
-           (at->phase == 0 && !p->is_root && at->round - at->first_round > p->repeat);
+    return at->phase == 0 && !p->is_root && at->round - at->first_round > p->repeat;
 }
 
 int first_step_of_new_team(const struct decide_input *in)
@@ -222,18 +227,23 @@ static int first_step_without(const struct decide_input *in, struct str user)
 struct decide_holder holder_of(const struct decide_input *in, const char *skip)
 {
     const struct incident_facts *f = in->facts;
+    const struct decide_policy *policy = &in->policies[0];
     struct str acker = last_acker(in);
+    struct decide_holder ret = {.restart_step = first_step_without(in, str_from(skip)),
+                                .inherits_run = follows_team_change(f, &f->shared.at),
+                                .has_assignee = in->has_assignee,
+                                .has_acker = acker.n > 0};
 
-    return (struct decide_holder){
-        .has_leading_wait = in->policies[0].steps_n > 1 && in->policies[0].waits,
-        .wait_ms = in->policies[0].waits ? in->policies[0].delays_ms[0] : 0,
-        .restart_step = first_step_without(in, str_from(skip)),
-        .inherits_run = follows_team_change(f, &f->shared.at),
-        .has_assignee = in->has_assignee,
-        .assignee_was_paged = follows_team_change(f, &f->shared.at) &&
-                              facts_have_paged(f, str_from(f->shared.owner.user)),
-        .assignee_is_acker = acker.n > 0 && str_eq_c(acker, f->shared.owner.user),
-        .has_acker = acker.n > 0,
-        .acker_is_on_call =
-            f->shared.new_alerts.n > 0 && is_answered(in) && user_may_go_first(in, acker)};
+    if (policy->waits) {
+        ret.has_leading_wait = policy->steps_n > 1;
+        ret.wait_ms = policy->delays_ms[0];
+    }
+    if (ret.inherits_run)
+        ret.assignee_was_paged = facts_have_paged(f, str_from(f->shared.owner.user));
+    if (ret.has_acker)
+        ret.assignee_is_acker = str_eq_c(acker, f->shared.owner.user);
+    /* Only a run for uncovered firings needs this lookup. */
+    if (f->shared.new_alerts.n > 0 && is_answered(in))
+        ret.acker_is_on_call = user_may_go_first(in, acker);
+    return ret;
 }

@@ -13,18 +13,35 @@ static const struct incident_action *open_override(const struct incident_facts *
     return d != NULL && action_is_open(f, d) ? d : NULL;
 }
 
-/* A request names the run in which it was made, so it does not matter if the paging node has taken
- * a step before the request reached it. The assignee's own run is the next one. */
+/* Returns whether a request from before the current step still makes the run wait for its assignee.
+ */
+static bool still_awaits_assignee(const struct incident_facts *f, const struct incident_action *d)
+{
+    /* After the assignment of an older release, the run has continued. */
+    if (!d->begins_run)
+        return false;
+    if (!request_waits(f, d))
+        return false;
+    /* The request is not for the current holder. */
+    if (strcmp(d->name, f->shared.owner.user) != 0)
+        return false;
+    /* The paging node may have taken a step before the request reached it. */
+    if (d->at.run == f->shared.at.run)
+        return true;
+    /* The assignee's own run is the next one. */
+    return d->at.run + 1 == f->shared.at.run && f->shared.at.to_assignee;
+}
+
 const struct incident_action *run_assignment(const struct incident_facts *f)
 {
-    const struct incident_action *d = open_override(f), *last = actions_last_request(f);
+    const struct incident_action *d = open_override(f);
 
-    if (d == NULL && last != NULL && last->begins_run && request_waits(f, last) &&
-        strcmp(last->name, f->shared.owner.user) == 0 &&
-        (last->at.run == f->shared.at.run ||
-         (last->at.run + 1 == f->shared.at.run && f->shared.at.to_assignee)))
-        d = last;
-    return d != NULL && action_is(d, ACTION_REASSIGNED) ? d : NULL;
+    if (d == NULL) {
+        d = actions_last_request(f);
+        if (d == NULL || !still_awaits_assignee(f, d))
+            return NULL;
+    }
+    return action_is(d, ACTION_REASSIGNED) ? d : NULL;
 }
 
 /* The request and the new holder are replicated separately, and the run needs both. */
@@ -32,8 +49,9 @@ static bool has_new_assignee(const struct incident_facts *f)
 {
     const struct incident_action *d = run_assignment(f);
 
-    return d != NULL && d->begins_run && d->at.run == f->shared.at.run &&
-           strcmp(d->name, f->shared.owner.user) == 0;
+    if (d == NULL || !d->begins_run)
+        return false;
+    return d->at.run == f->shared.at.run && strcmp(d->name, f->shared.owner.user) == 0;
 }
 
 /* Returns whether a run for uncovered firings may have begun before the request ended the answer.
@@ -50,22 +68,37 @@ static bool is_concurrent_with_run(const struct incident_facts *f, const struct 
 /* Returns whether the request was made in the current run, or has begun it. */
 static bool is_in_run(const struct incident_facts *f, const struct incident_action *d)
 {
-    return d->at.run >= f->shared.at.run ||
-           (d->at.run + 1 == f->shared.at.run &&
-            (d->urgent || f->shared.restart.run == f->shared.at.run ||
-             is_concurrent_with_run(f, d)));
+    if (d->at.run >= f->shared.at.run)
+        return true;
+    /* Only a request from the previous run can have begun this one. */
+    if (d->at.run + 1 != f->shared.at.run)
+        return false;
+    /* M4: a rise in urgency begins a run, and so does the end of an answer. */
+    if (d->urgent || f->shared.restart.run == f->shared.at.run)
+        return true;
+    return is_concurrent_with_run(f, d);
 }
 
-/* Returns whether a request still needs a step, or an unanswered escalation has ended an
- * acknowledgement. Older releases do not record which acknowledgements a request has ended. */
+/* Returns whether the escalation has ended an answer, and this run has brought no new one. */
+static bool leaves_run_unanswered(const struct incident_facts *f, const struct incident_action *d)
+{
+    /* Older releases do not record which answers a request has ended. */
+    if (!d->outranks)
+        return d->at.run == f->shared.at.run && f->shared.acks.n > 0;
+    /* The incident had no answer to end. */
+    if (d->acks[0] == '\0')
+        return false;
+    return action_is_open(f, d) && is_in_run(f, d);
+}
+
+/* Returns whether a request keeps the policy from stopping. */
 static bool must_reach_root(const struct incident_facts *f)
 {
     VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (action_is(d, ACTION_ESCALATED) &&
-            (d->outranks ? d->acks[0] != '\0' && action_is_open(f, d) && is_in_run(f, d)
-                         : d->at.run == f->shared.at.run && f->shared.acks.n > 0))
+        if (action_is(d, ACTION_ESCALATED) && leaves_run_unanswered(f, d))
             return true;
     }
+    /* A request from the current step still needs its own step. */
     return open_override(f) != NULL;
 }
 
@@ -77,8 +110,12 @@ bool run_step_is_requested(const struct incident_facts *f)
         return true;
     if (restart_is_pending(&f->shared))
         return f->shared.restart.skip[0] != '\0';
-    return f->shared.at.step < 0 &&
-           (requests_wait(f) || (f->shared.at.run > 0 && f->shared.owner.run == f->shared.at.run));
+    if (f->shared.at.step >= 0)
+        return false;
+    if (requests_wait(f))
+        return true;
+    /* A user has begun this run by reassigning the incident to the team. */
+    return f->shared.at.run > 0 && f->shared.owner.run == f->shared.at.run;
 }
 
 const char *restarting_user(const struct incident_facts *f)
@@ -98,8 +135,8 @@ static int64_t assignee_paged_after_ms(const struct decide_input *in,
     int64_t from_ms =
         d->at.run == f->shared.at.run ? max_i64(0, d->received_mono_ms - in->step_began_ms) : 0;
 
-    VEC_EACH (&f->step_pages, const struct step_page,
-              page) { /* The request may be much older than it seems. */
+    /* The request may be much older than it seems. */
+    VEC_EACH (&f->step_pages, const struct step_page, page) {
         if (page->tried_after_ms > 1 && request_of_page(f, &page->reason) == d)
             from_ms = clamp_i64(page->tried_after_ms - in->request_offset_ms, 0, from_ms);
     }
@@ -170,9 +207,13 @@ static void change_request(const struct decide_input *in, enum fact_kind kind,
 void rule_request_answered(const struct decide_input *in, struct new_facts *ret)
 {
     VEC_EACH (&in->facts->actions, const struct incident_action, d) {
+        /* An action such as a note expects no answer. */
+        if (d->n == 0 && !d->outranks)
+            continue;
+        if (d->answered)
+            continue;
         VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
-            if ((d->n > 0 || d->outranks) && !d->answered && !a->revoked &&
-                answers_request(in, d, a))
+            if (!a->revoked && answers_request(in, d, a))
                 change_request(in, FACT_REQUEST_ANSWERED, d, ret);
         }
     }
@@ -182,6 +223,7 @@ struct new_facts decide_lost_answer(const struct decide_input *in, const struct 
 {
     struct new_facts ret = {.rule = RULE_REQUEST_ANSWERED};
 
+    REQUIRE(in->violations, !a->revoked);
     VEC_EACH (&in->facts->actions, const struct incident_action, d) {
         if (d->answered && answers_request(in, d, a))
             change_request(in, FACT_REQUEST_UNANSWERED, d, &ret);
@@ -198,6 +240,8 @@ static void page_request(const struct decide_input *in, enum fact_kind kind,
     struct contacts all CLEARED_CONTACTS = decide_request_recipients(in, d);
     const struct reason reason = reason_with_number(REASON_REQUEST, d->n);
 
+    REQUIRE(in->violations, d->n > 0);
+    REQUIRE(in->violations, !d->paged);
     change_request(in, kind, d, ret);
     VEC_EACH (&all, const struct contact, c)
         add_contact(ret, c, &reason)->is_announcement = kind == FACT_REQUEST_ANNOUNCED;
@@ -222,9 +266,12 @@ struct new_facts decide_announcement(const struct decide_input *in,
 
 static bool is_being_sent(const struct decide_input *in, const struct step_page *page)
 {
-    return is_due(in, page) &&
-           (page->tried_after_ms > 0 ||
-            (!step_page_is_delayed(page) && !target_is(in, page->target, TARGET_GETS_DIGESTS)));
+    if (!is_due(in, page))
+        return false;
+    if (page->tried_after_ms > 0)
+        return true;
+    /* An immediate page leaves when its step begins, unless it waits for a digest. */
+    return !step_page_is_delayed(page) && !target_is(in, page->target, TARGET_GETS_DIGESTS);
 }
 
 /* An escalation cancels the pages of its author. An assignment cancels the step's pages that are
@@ -248,9 +295,10 @@ void rule_request_cancels(const struct decide_input *in, struct new_facts *ret)
 
     if (d == NULL)
         d = actions_step_override(in->facts);
+    if (d == NULL)
+        return;
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
-        if (d != NULL && step_page_is_pending(page) && !step_page_is_requested(page) &&
-            cancels(in, d, page))
+        if (step_page_is_pending(page) && !step_page_is_requested(page) && cancels(in, d, page))
             (void)change_page(ret, FACT_PAGE_CANCELED, page);
     }
 }

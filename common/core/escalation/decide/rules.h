@@ -97,6 +97,7 @@ fact_rule rule_threshold;
 fact_rule rule_unnamed_firings;
 
 /* followups.c */
+/* Returns whether the recipient wrongly believes that the incident is resolved. */
 bool believes_resolved(const struct decide_input *in, const struct sent_page *p);
 /* Returns whether a recipient of the current step believes that the incident is resolved. */
 bool step_is_misinformed(const struct decide_input *in);

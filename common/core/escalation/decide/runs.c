@@ -63,9 +63,16 @@ static struct next_step due_at(const struct run_state *in, struct next_step next
 /* R8: the team takes over from an assignee whom a reload has removed. */
 static bool has_lost_assignee(const struct run_state *in)
 {
-    return (in->facts->at.to_assignee || in->request.has_replaced_recipients) &&
-           !in->holder.has_assignee && in->facts->owner.user[0] != '\0' &&
-           in->configured_ms >= in->step.began_ms;
+    /* The current step does not wait for an assignee. */
+    if (!in->facts->at.to_assignee && !in->request.has_replaced_recipients)
+        return false;
+    if (in->facts->owner.user[0] == '\0')
+        return false;
+    /* The assignee is still configured. */
+    if (in->holder.has_assignee)
+        return false;
+    /* A step that began after the reload has already used the new configuration. */
+    return in->configured_ms >= in->step.began_ms;
 }
 
 /* R9: when a suppression ends, the current step is paged and its delay starts again. M2: a firing

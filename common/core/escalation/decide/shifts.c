@@ -13,8 +13,19 @@ static bool policy_awaits_answer(const struct decide_input *in)
 {
     const struct incident_facts *f = in->facts;
 
-    return !f->resolved && !is_answered(in) && !restart_is_pending(&f->shared) &&
-           actions_step_override(f) == NULL && f->shared.empty_steps == 0 && !in->lacks_team;
+    if (f->resolved || is_answered(in))
+        return false;
+    /* A new run is about to begin. */
+    if (restart_is_pending(&f->shared))
+        return false;
+    /* An escalation or an assignment has replaced the current step. */
+    if (actions_step_override(f) != NULL)
+        return false;
+    /* The step found no one on call, so the next step follows soon. */
+    if (f->shared.empty_steps > 0)
+        return false;
+    /* An incident whose team was removed is about to move. */
+    return !in->lacks_team;
 }
 
 /* ---- people who come on call ---- */
@@ -31,10 +42,13 @@ static const struct step_page *current_page(const struct decide_input *in, struc
                                             const struct incident_action *request)
 {
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
-        if (!page->failed && str_eq(target_user(page->target), user) &&
-            (request != NULL ? request_has_page(request, &page->reason)
-                             : !step_page_is_requested(page)) &&
-            !step_page_is_outdated(in, page))
+        if (page->failed || !str_eq(target_user(page->target), user))
+            continue;
+        if (request == NULL && step_page_is_requested(page))
+            continue;
+        if (request != NULL && !request_has_page(request, &page->reason))
+            continue;
+        if (!step_page_is_outdated(in, page))
             return page;
     }
     return NULL;
@@ -55,11 +69,16 @@ static void page_successor(const struct decide_input *in, const struct contact *
                                          : reason_of(REASON_SHIFT_CHANGE);
 
         (void)add_contact(ret, c, &reason);
-    } else if (is_new && page->done && reason_is(&page->reason, page->reason.kind) &&
-               !contact_has_step_page(in, c, &page->reason)) {
-        /* The user has returned, so only their canceled notification rules start again. */
-        add_contact(ret, c, &page->reason)->is_delayed = true;
+        return;
     }
+    if (!is_new || !page->done)
+        return;
+    /* A reminder or a redial does not begin a series of notification rules. */
+    if (page->reason.reminder > 0 || page->reason.is_redial)
+        return;
+    /* The user has returned, so only their canceled notification rules start again. */
+    if (!contact_has_step_page(in, c, &page->reason))
+        add_contact(ret, c, &page->reason)->is_delayed = true;
 }
 
 static void record_shift(const struct incident_facts *f, const struct current_shift *now,
@@ -113,8 +132,12 @@ static bool is_no_longer_named(const struct decide_input *in, const struct step_
     const struct incident_action *request = request_of_page(in->facts, &page->reason);
     struct str user = target_user(page->target);
 
-    if (!step_page_is_pending(page) || user.n == 0 ||
-        (step_page_is_requested(page) ? request == NULL : !policy_awaits_answer(in)))
+    if (!step_page_is_pending(page) || user.n == 0)
+        return false;
+    /* The page's request is closed, or has not arrived yet. */
+    if (step_page_is_requested(page) && request == NULL)
+        return false;
+    if (!step_page_is_requested(page) && !policy_awaits_answer(in))
         return false;
     if (request != NULL) {
         add_recipients(in, (struct addressee){.kind = TO_REQUEST, .request = request}, ret);
@@ -164,6 +187,7 @@ static bool replace(const struct decide_input *in, const struct step_page *gone,
                                                            : decide_recipients(in, &f->shared.at);
     bool has_user = false;
 
+    REQUIRE(in->violations, step_page_is_pending(gone));
     VEC_EACH (&all, const struct contact, c) {
         has_user |= c->user.n > 0;
         if (!contact_has_step_page(in, c, &gone->reason) &&
@@ -189,15 +213,23 @@ static void cancel_rules_of(const struct decide_input *in, const struct step_pag
 
 void rule_replaced_recipient(const struct decide_input *in, struct new_facts *ret)
 {
+    /* The policy follows the person who is paged first, so that person needs no successor. */
+    if (in->facts->shared.at.to_acker)
+        return;
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
         struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
-        if (ret->n > 0 || in->facts->shared.at.to_acker || step_page_is_delayed(page) ||
-            step_page_is_requested(page) || page->reason.kind == REASON_SHIFT_CHANGE ||
-            !is_no_longer_named(in, page, &all))
+        /* Only the step's own immediate pages are replaced. rule_off_call cancels the others. */
+        if (step_page_is_delayed(page) || step_page_is_requested(page))
+            continue;
+        if (page->reason.kind == REASON_SHIFT_CHANGE)
+            continue;
+        if (!is_no_longer_named(in, page, &all))
             continue;
         if ((!reason_is_growth(&page->reason) && replace(in, page, ret)) || is_off_call(in, page))
             cancel_rules_of(in, page, ret);
+        if (ret->n > 0)
+            return;
     }
 }
 
@@ -207,27 +239,38 @@ static void replace_rule(const struct decide_input *in, const struct step_page *
                          struct new_facts *ret)
 {
     struct contacts rules CLEARED_CONTACTS = no_contacts(in);
-    const struct contact *found = NULL; /* An immediate rule only if there is no later one. */
+    const struct contact *found = NULL;
 
+    REQUIRE(in->violations, step_page_is_delayed(gone));
     add_recipients(in, (struct addressee){.kind = TO_USER, .user = target_user(gone->target)},
                    &rules);
     VEC_EACH (&rules, const struct contact, c) {
-        if (c->reminder == gone->reason.reminder && !contact_has_step_page(in, c, &gone->reason) &&
-            (c->reminder > 0 || notified_find(&in->facts->notified, c->target) == NULL) &&
-            (found == NULL || found->after_ms == 0))
+        if (c->reminder != gone->reason.reminder)
+            continue;
+        /* The rule is not new, because this step or an earlier one has used it. */
+        if (contact_has_step_page(in, c, &gone->reason))
+            continue;
+        if (c->reminder == 0 && notified_find(&in->facts->notified, c->target) != NULL)
+            continue;
+        /* An immediate rule is used only if there is no later one. */
+        if (found == NULL || found->after_ms == 0)
             found = c;
     }
     if (found != NULL)
         add_page(ret, found->target, gone->reason)->is_delayed = true;
 }
 
-/* It applies only once the page is due, because another reload may bring the receiver back. */
 void rule_removed_receiver(const struct decide_input *in, struct new_facts *ret)
 {
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
-        if (!step_page_is_pending(page) || !is_due(in, page) ||
-            target_is(in, page->target, TARGET_EXISTS) ||
-            !decide_owes_page(in->facts, &page->reason,
+        if (!step_page_is_pending(page))
+            continue;
+        /* Until the page is due, another reload may bring the receiver back. */
+        if (!is_due(in, page))
+            continue;
+        if (target_is(in, page->target, TARGET_EXISTS))
+            continue;
+        if (!decide_owes_page(in->facts, &page->reason,
                               in->firings.is_suppressed || is_interrupted(in)))
             continue;
         (void)change_page(ret, FACT_PAGE_FAILED, page);

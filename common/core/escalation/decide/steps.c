@@ -64,11 +64,20 @@ struct position rule_restart(const struct run_state *in, const char *skip)
     return at;
 }
 
-/* The person who was paged first has not answered. The assignee follows the acknowledger. */
+static bool assignee_follows_acker(const struct run_state *in, const struct position *at)
+{
+    if (!in->holder.has_assignee)
+        return false;
+    /* The assignee has just been paged, in one role or the other. */
+    if (at->to_assignee || in->holder.assignee_is_acker)
+        return false;
+    return in->holder.has_acker && answers_exist(in->facts);
+}
+
+/* The person who was paged first has not answered. */
 static void begin_policy(const struct run_state *in, struct position *at)
 {
-    put_assignee_first(at, !at->to_assignee && in->holder.has_acker && answers_exist(in->facts) &&
-                               in->holder.has_assignee && !in->holder.assignee_is_acker);
+    put_assignee_first(at, assignee_follows_acker(in, at));
     at->phase = 0;
     at->round = at->first_round = in->facts->rounds + 1;
     if (at->skips_wait)
@@ -104,13 +113,18 @@ struct next_step rule_repeat_step(const struct run_state *in, enum step_cause ca
     return next;
 }
 
-/* A policy stops only if its last round has reached someone, or if it is meant to page no one. */
+/* M4: returns whether the run may end with its policy, instead of continuing at the root team. */
 bool rule_may_stop(const struct run_state *in)
 {
-    bool only_waits = in->policy.waits && in->policy.steps_n == 1 && in->facts->empty_steps == 0;
-
-    return in->policy.stops && (in->step.round_reached || only_waits) &&
-           !in->request.must_reach_root;
+    if (!in->policy.stops)
+        return false;
+    /* R7: a request must page someone. */
+    if (in->request.must_reach_root)
+        return false;
+    if (in->step.round_reached)
+        return true;
+    /* A policy that only waits is meant to page no one. */
+    return in->policy.waits && in->policy.steps_n == 1 && in->facts->empty_steps == 0;
 }
 
 /* A step from which no answer can come does not get its full delay. */
@@ -123,8 +137,11 @@ static int64_t delay_of_step(const struct run_state *in)
     bool is_last = step + 1 >= p->steps_n;
     int64_t delay_ms = step < 0 ? 0 : p->delays_ms[is_last ? p->steps_n - 1 : step];
 
+    /* R7: the assignee gets the whole delay, whatever has happened to the step's own pages. */
+    if (in->request.has_replaced_recipients)
+        return delay_ms;
     /* At the root team, no one is left to try, and low urgency does not justify fast retries. */
-    if (in->request.has_replaced_recipients || (in->urgency.is_low && p->is_root && is_last))
+    if (in->urgency.is_low && p->is_root && is_last)
         return delay_ms;
     if (facts->empty_steps > 0)
         return is_last && facts->empty_steps >= (unsigned)p->steps_n ? FAILED_STEP_DELAY_MS : 0;

@@ -105,6 +105,7 @@ static inline struct decide_input team_input(const struct small_team *t)
         team_is_in_group,  team_severity,  team_severity_name, team_confirms};
     static const int64_t delays_ms[] = {STEP_MS, STEP_MS};
     static const uint64_t threshold = 3;
+    static struct violations violations;
     int64_t began_ms = t->facts->shared.at.step < 0 ? t->now_ms : t->facts->shared.step_wall_ms;
 
     return (struct decide_input){
@@ -121,6 +122,7 @@ static inline struct decide_input team_input(const struct small_team *t)
         .reopen_window_ms = STEP_MS,
         .lookups = &lookups,
         .of = t,
+        .violations = &violations,
         .now_ms = t->now_ms};
 }
 

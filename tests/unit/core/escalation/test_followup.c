@@ -80,13 +80,15 @@ static struct followup followup_in(const struct situation *s)
                                                     .forced = s->forced},
                                          .paged = {.v = pages, .n = s->replaced ? 2 : 1},
                                          .resolved = s->resolved};
+    struct violations violations = {0};
     const struct decide_input in = {
         .facts = &facts,
         .firings.reopened_ms = s->reopened_mono_ms,
         .resolve = {.at_ms = s->resolved_mono_ms, .is_flapping = s->flapping},
         .reopen_window_ms = s->reopen_window_ms,
         .lookups = &lookups,
-        .of = s};
+        .of = s,
+        .violations = &violations};
 
     return decide_followup(&in, &page);
 }
