@@ -51,7 +51,7 @@ static int64_t last_contact_mono(const struct review *v)
 
 /* ---- alerts ---- */
 
-/* Returns whether an answer from either tier covers the firing. On standby, the edge marks the
+/* Returns whether an answer from either tier covers the firing. On standby, the edge flags the
  * firings that the global tier's answers cover, so that its peers learn of them. */
 static bool review_coverage(const struct review *v, struct standby_incident *i,
                             struct standby_firing *f, const struct candidate *c)
@@ -94,6 +94,8 @@ static void add_pageable(const struct review *v, struct standby_incident *i,
     bool is_paged = c->global.is_paged && v->s->on;
     int64_t due_ms = max_i64(c->global.due_mono_ms, v->now.mono_ms);
 
+    REQUIRE(&v->s->violations, !f->covered);
+    REQUIRE(&v->s->violations, i->seen.pageable < i->firing.n);
     if (is_paged)
         standby_defer(v->s, i, standby_alert_firing_id(v->e, c->alert), due_ms, v->now);
     if (is_deferred(v, i, f, c) && !is_paged)
@@ -137,11 +139,15 @@ static void apply_sender_ack(const struct review *v, struct standby_incident *i,
     if (c->global.ack != NULL && !str_starts(str_from(c->global.ack->id), STR(SENDER_ACK_PREFIX)))
         return;
     c->global.ack = NULL;
-    if (acked_ms > 0 ? standby_global_ack_is_revoked(v->s, c->id, sender_ack_id(acked_ms, a),
-                                                     STANDBY_LONG_AGO)
-                     : ends_ms == 0)
-        return;
-    ends_ms = (acked_ms > 0 ? acked_ms + timeout_ms : ends_ms) - v->now.wall_ms + v->now.mono_ms;
+    if (acked_ms > 0) {
+        if (standby_global_ack_is_revoked(v->s, c->id, sender_ack_id(acked_ms, a),
+                                          STANDBY_LONG_AGO))
+            return;
+        ends_ms = acked_ms + timeout_ms;
+    } else if (ends_ms == 0) {
+        return; /* The sender has neither acknowledged nor unacknowledged the alert. */
+    }
+    ends_ms = ends_ms - v->now.wall_ms + v->now.mono_ms;
     if (acked_ms > 0 && hold(v, c, timeout_ms > 0 ? ends_ms : TIME_NEVER))
         i->seen.acked_by_sender = true;
     else if (ends_ms > v->now.mono_ms)
@@ -157,11 +163,22 @@ static bool is_replaced_by_snooze(const struct review *v, const struct standby_i
 {
     const struct ack_list *acks = global->acks;
 
-    if (!i->r.ack.snoozed || (i->r.ack.only_extends && global->snooze != NULL))
+    if (!i->r.ack.snoozed)
         return false;
-    return (f->covered || f->lapsed) && ack_list_find(acks, str_from(i->r.ack.id)) == NULL &&
-           standby_global_mono(v->s->global_state, ack_list_last(acks)->at_wall_ms) <
-               i->ack_mono_ms;
+
+    /* M3: a snooze that covered an unanswered firing does not shorten an earlier snooze. */
+    if (i->r.ack.only_extends && global->snooze != NULL)
+        return false;
+
+    /* M3: a snooze belongs to its firings, and this is not one of them. */
+    if (!f->covered && !f->lapsed)
+        return false;
+
+    /* The global tier has the snooze, so the verdict already accounts for it. */
+    if (ack_list_find(acks, str_from(i->r.ack.id)) != NULL)
+        return false;
+    return standby_global_mono(v->s->global_state, ack_list_last(acks)->at_wall_ms) <
+           i->ack_mono_ms;
 }
 
 /* Holds the alert for an answer that is not among the facts. Returns false if that has ended. */
@@ -339,8 +356,10 @@ static void review_alert(const struct review *v, struct candidate *c)
     c->global = (struct standby_verdict){.due_mono_ms = c->row->first_seen_mono_ms};
     if (c->row->seq != 0)
         c->global = standby_global_verdict(v->e, c->id, c->alert, c->row, last_contact_mono(v));
-    if ((c->global.is_forced && apply_forced_resolve(v, i, c)) ||
-        (i == NULL && c->global.due_mono_ms == TIME_NEVER))
+    if (c->global.is_forced && apply_forced_resolve(v, i, c))
+        return;
+    /* No page is due for the alert at any time, so it needs no standby incident. */
+    if (i == NULL && c->global.due_mono_ms == TIME_NEVER)
         return;
     c->suppressed &= !c->global.overrides_suppression;
     title = monitor_title(i != NULL ? str_from(i->title) : STR_EMPTY, name,
@@ -462,11 +481,13 @@ static void record_gap(const struct review *v, struct standby_incident *i)
 /* An answer may arrive from elsewhere before or after a gap that it follows. */
 static void place_answers(struct standby_incident *i)
 {
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+    const struct shared_incident *shared = &i->facts.shared;
+
+    VEC_EACH (&shared->acks, const struct ack, a) {
         if (i->seen.has_covered_steady || a->at_mono_ms > i->reopened_mono_ms)
-            (void)facts_answer_follows(&i->facts, a, i->facts.shared.ends.gaps);
-        facts_age_answer(&i->facts, a, a->gaps < i->facts.shared.ends.gaps,
-                         a->gaps < i->facts.shared.ends.notified && !i->seen.has_covered);
+            (void)facts_answer_follows(&i->facts, a, shared->ends.gaps);
+        facts_age_answer(&i->facts, a, a->gaps < shared->ends.gaps,
+                         a->gaps < shared->ends.notified && !i->seen.has_covered);
     }
 }
 

@@ -29,17 +29,18 @@ static bool is_in_effect(const struct standby_incident *i, const char *id)
 static void add_fact(struct standby_incident *i, const struct ack *from, int64_t mono_ms,
                      struct now now)
 {
+    const struct shared_incident *shared = &i->facts.shared;
+    bool precedes_step = i->r.steps > 0 && i->step_mono_ms >= mono_ms;
     struct ack a = {.user = from->user,
                     .comment = from->comment,
                     .at_wall_ms = mono_ms,
                     .snooze_ms = from->snooze_ms,
                     .only_extends = from->only_extends,
-                    .gaps = i->facts.shared.ends.notified,
-                    .run =
-                        i->r.steps > 0 && i->step_mono_ms >= mono_ms ? 0 : i->facts.shared.at.run};
+                    .gaps = shared->ends.notified,
+                    .run = precedes_step ? 0 : shared->at.run};
 
     memcpy(a.id, from->id, sizeof(a.id));
-    if (ack_list_find(&i->facts.shared.acks, str_from(a.id)) == NULL)
+    if (ack_list_find(&shared->acks, str_from(a.id)) == NULL)
         (void)facts_add_answer(&i->facts, &a,
                                (struct now){.mono_ms = now.mono_ms, .wall_ms = now.mono_ms});
 }
@@ -241,25 +242,36 @@ void standby_answer_accept(const struct edge *e, struct standby_incident *i,
 
 /* ---- matching the reports of the edges ---- */
 
-/* A sender may use a startsAt again, so a firing that arrives long after the answer is new. A peer
- * may have missed a resolve, so its list covers no firing that began after the answer, unless the
- * startsAt is the same. */
+/* Returns whether the record's answer covers the firing. `a` may be NULL. */
 static bool is_answered(const struct edge *e, struct standby_incident *i,
                         const struct standby_firing *f, const struct alert *a)
 {
     struct firing firing = standby_firing_identity(e, f);
 
+    /* M3: the answered message named an earlier firing of the alert. */
     if (standby_firing_is_later(e, f, &i->answered))
         return false;
+
+    /* An older release names no firings, so the times decide. */
     if (i->covers_by_time && f->since_mono_ms <= i->covered_mono_ms &&
         firing.suppressed_until_wall_ms <= i->r.covered_wall_ms)
         return true;
-    return (firing_set_has(&i->answered, &firing) &&
-            f->since_mono_ms <= i->ack_mono_ms + STANDBY_ALERT_RESEND_MS) ||
-           (standby_fingerprints_have(&i->covered_at_peers, f->fp) &&
-            f->since_mono_ms <= i->ack_mono_ms) ||
-           (a != NULL && firing.last_starts_wall_ms != 0 &&
-            standby_alert_set_has(&i->covered, standby_alert_firing_id(e, a), f->since_mono_ms));
+
+    /* A sender may use a startsAt again, so a firing that arrives long after the answer is new. */
+    if (firing_set_has(&i->answered, &firing) &&
+        f->since_mono_ms <= i->ack_mono_ms + STANDBY_ALERT_RESEND_MS)
+        return true;
+
+    /* A peer may have missed a resolve, so its list covers no firing newer than the answer. */
+    if (standby_fingerprints_have(&i->covered_at_peers, f->fp) &&
+        f->since_mono_ms <= i->ack_mono_ms)
+        return true;
+
+    /* Otherwise the firing ID must match, which needs a startsAt that the previous firing did not
+     * have. */
+    if (a == NULL || firing.last_starts_wall_ms == 0)
+        return false;
+    return standby_alert_set_has(&i->covered, standby_alert_firing_id(e, a), f->since_mono_ms);
 }
 
 void standby_ack_review_firing(const struct edge *e, struct standby_incident *i,

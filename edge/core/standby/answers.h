@@ -1,7 +1,7 @@
 /* Records the Answer facts of a standby incident, and matches them with this edge's firings.
  *
  * An answer covers the firings that its message named, or those that the edge knows if it has no
- * message (M3). Each edge marks its own entries for these firings (firings.h), and lists them for
+ * message (M3). Each edge flags its own entries for these firings (firings.h), and lists them for
  * its peers, which may know the same firings under another startsAt. The record has only the newest
  * answer, which takes over the firings of the earlier answers that are still in effect. */
 #pragma once

@@ -117,10 +117,22 @@ static struct followup_message *add_page(struct standby_followups *t, struct sta
 static bool is_open_in_service(const struct followup_message *p, const struct standby_incident *i,
                                const struct receiver_integration *to, struct now now)
 {
-    return p->r.last_sent == NOTICE_PAGE && p->event == NOTICE_PAGE &&
-           p->r.generation == i->r.generation && !answers_stop_run(&i->facts.shared) &&
-           i->ack_mono_ms <= p->at_mono_ms && p->r.open_until_wall_ms > now.wall_ms &&
-           p->r.open_until_wall_ms <= now.wall_ms + to->retrigger_ms;
+    /* A follow-up, whether sent or scheduled, changes the page's state in the service. */
+    if (p->r.last_sent != NOTICE_PAGE || p->event != NOTICE_PAGE)
+        return false;
+
+    if (p->r.generation != i->r.generation)
+        return false;
+
+    /* A page that follows an answer is not a repeat, even if that answer has ended. */
+    if (answers_stop_run(&i->facts.shared) || i->ack_mono_ms > p->at_mono_ms)
+        return false;
+
+    if (p->r.open_until_wall_ms <= now.wall_ms)
+        return false;
+
+    /* The end is too far ahead if the clock was set back or retrigger_after was shortened. */
+    return p->r.open_until_wall_ms <= now.wall_ms + to->retrigger_ms;
 }
 
 void standby_followups_continue_page(const struct standby_incident *i,
@@ -205,30 +217,39 @@ void standby_followups_track(struct edge *e, struct standby_incident *i,
     tracked_page_store(p, out);
 }
 
+static void restore_page(struct standby *s, struct str key, struct json_object *o, struct now now)
+{
+    struct json_object *alerts = NULL;
+    struct tracked_page_row r = {0};
+    struct standby_incident *i;
+    struct followup_message *p;
+
+    if (JSON_GET_FIELDS(o, fields, &r, NULL) != 0)
+        return;
+    if (!str_eq_c(key, r.id) || r.incident[0] == '\0')
+        return;
+    if (r.last_sent > NOTICE_ACKNOWLEDGED && r.last_sent != NOTICE_RESOLVED)
+        return;
+    if (json_get_array(o, "alerts", &alerts, NULL) != 0)
+        return;
+
+    i = standby_add_incident(s, str_from(r.incident), str_from(r.title));
+    i->flapping |= r.flapping;
+    p = add_page(&s->followups, i, &r, mono_of(r.at_wall_ms, now), NULL);
+    p->resolved_mono_ms = mono_of(r.resolved_wall_ms, now);
+    JSON_EACH (alerts, it) {
+        if (p->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
+            str_to_hex_u64(json_str(it.o), &p->alerts[p->alerts_n]))
+            p->alerts_n++;
+    }
+}
+
 void standby_followups_restore(struct standby *s, const struct row_op *row, struct now now)
 {
-    struct json_object *o = NULL, *alerts = NULL;
-    struct tracked_page_row r = {0};
-    struct followup_message *p;
-    bool ok = json_parse_object(row->value, &o, NULL) == 0 &&
-              JSON_GET_FIELDS(o, fields, &r, NULL) == 0 && str_eq_c(row->key, r.id) &&
-              r.incident[0] != '\0' &&
-              (r.last_sent <= NOTICE_ACKNOWLEDGED || r.last_sent == NOTICE_RESOLVED) &&
-              json_get_array(o, "alerts", &alerts, NULL) == 0;
+    struct json_object *o = NULL;
 
-    if (ok) {
-        struct standby_incident *i =
-            standby_add_incident(s, str_from(r.incident), str_from(r.title));
-
-        i->flapping |= r.flapping;
-        p = add_page(&s->followups, i, &r, mono_of(r.at_wall_ms, now), NULL);
-        p->resolved_mono_ms = mono_of(r.resolved_wall_ms, now);
-        JSON_EACH (alerts, it) {
-            if (p->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
-                str_to_hex_u64(json_str(it.o), &p->alerts[p->alerts_n]))
-                p->alerts_n++;
-        }
-    }
+    if (json_parse_object(row->value, &o, NULL) == 0)
+        restore_page(s, row->key, o, now);
     json_object_put(o);
 }
 

@@ -119,9 +119,8 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         .title = arena_str(a, str_from(p->r.title)),
         .opened_wall_ms = p->r.opened_wall_ms,
         .ended_wall_ms = p->event == NOTICE_RESOLVED ? ended_wall_ms(p, now) : 0,
-        .by = answer != NULL && (acked || reopened) ? arena_str(a, str_from(answer->user))
-                                                    : STR_EMPTY,
-        .comment = answer != NULL && acked ? arena_str(a, str_from(answer->comment)) : STR_EMPTY,
+        .by = STR_EMPTY,
+        .comment = STR_EMPTY,
         .generation = p->r.generation,
         .affected_sites = site,
         .affected_sites_n = 1,
@@ -134,6 +133,10 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         .address = arena_str(a, str_from(p->r.address)),
         .possible_duplicate = str_from(p->outgoing.duplicate_cause),
         .severity = STR("critical")};
+    if (answer != NULL && (acked || reopened))
+        ret->by = arena_str(a, str_from(answer->user));
+    if (answer != NULL && acked)
+        ret->comment = arena_str(a, str_from(answer->comment));
     if (acked && snooze != NULL)
         ret->comment = snooze_describe_utc(
             a, now.wall_ms - now.mono_ms + snooze->at_mono_ms + snooze->snooze_ms, ret->comment);

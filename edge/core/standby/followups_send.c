@@ -64,15 +64,27 @@ static const struct receiver_integration *integration_of(const struct edge *e,
     return to != NULL && standby_recipient_suits(ret, to) ? to : NULL;
 }
 
+/* The peer that sent a page also sends its follow-ups, if it still can. */
+static bool is_left_to_peer(const struct edge *e, const struct followup_message *p)
+{
+    if (!p->r.is_from_peer)
+        return false;
+
+    /* That peer may have failed. */
+    if (edge_cluster_edge_count(e) <= 1 || edge_peers_missing(e) != 0)
+        return false;
+
+    /* A peer that has lost its database no longer knows the page. */
+    return alert_sharing_peer_replaced_mono(e) < p->at_mono_ms;
+}
+
 static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
     struct followup_message *p = page_of(m);
     struct standby_recipient recipient = {.person = NULL};
     const struct receiver_integration *to = integration_of(e, p, &recipient);
-    bool left_to_peer = p->r.is_from_peer && edge_cluster_edge_count(e) > 1 &&
-                        edge_peers_missing(e) == 0 &&
-                        alert_sharing_peer_replaced_mono(e) < p->at_mono_ms;
+    bool left_to_peer = is_left_to_peer(e, p);
 
     m->digest = to == NULL || p->r.self_repeating ? DIGEST_GROUP_NONE
                                                   : standby_digest_group(&recipient, to);
@@ -152,6 +164,17 @@ bool standby_page_wants_resolved(const struct edge *e, const struct sent_page *p
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
 
+static bool is_scheduled(const struct followup_message *p, const struct followup *next)
+{
+    if (next->event != p->event)
+        return false;
+
+    /* Only a resolved notification can be postponed. */
+    if (next->event == NOTICE_RESOLVED)
+        return next->due_mono_ms == p->due_mono_ms;
+    return next->due_mono_ms >= p->due_mono_ms;
+}
+
 /* Schedules the page's next follow-up, and cancels a pending one that has become outdated. A
  * resolved or reopened notification that got no response is treated as sent, because it may have
  * arrived and closed or opened the alert in the service. */
@@ -163,10 +186,7 @@ static void schedule(struct standby *s, const struct decide_input *in, struct fo
     /* The facts show a page as sent once one of its receiver's integrations has accepted it. */
     if (next.event == NOTICE_REOPENED && standby_target_has_page(p->incident, p->r.receiver))
         next.event = NOTICE_PAGE;
-    if (outbox_is_in_flight(&p->outgoing) ||
-        (next.event == p->event &&
-         (next.event == NOTICE_RESOLVED ? next.due_mono_ms == p->due_mono_ms
-                                        : next.due_mono_ms >= p->due_mono_ms)))
+    if (outbox_is_in_flight(&p->outgoing) || is_scheduled(p, &next))
         return;
     if (attempt_may_have_arrived(&p->outgoing.attempt) &&
         (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && !in->facts->resolved))) {

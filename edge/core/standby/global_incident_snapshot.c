@@ -198,9 +198,15 @@ static void add_timing(const struct standby_global_state *k, struct snapshot_inc
     int order = shared_incident_step_cmp(mirror, &i->shared);
 
     if (JSON_GET(o, NULL, INTO("step_ago_ms", &step_ago_ms), INTO("next_ms", &delay_ms),
-                 INTO("ack_timeout_ms", &ack_timeout_ms)) < 0 ||
-        order < 0 || (order == 0 && i->exact_step_time && step_ago_ms < 0))
+                 INTO("ack_timeout_ms", &ack_timeout_ms)) < 0)
         return;
+    if (order < 0)
+        return;
+
+    /* For the same step, keep the time that does not depend on wall clocks. */
+    if (order == 0 && i->exact_step_time && step_ago_ms < 0)
+        return;
+
     if (ack_timeout_ms >= 0)
         i->ack_timeout_ms = min_i64(ack_timeout_ms, STANDBY_TIMEOUT_MAX_MS);
     i->exact_step_time = step_ago_ms >= 0;
@@ -413,13 +419,19 @@ static bool is_known_from_peer(const struct standby_global_state *k, const struc
 {
     const struct snapshot_alert *a = find_firing(k, alert);
 
-    /* A sender may use the same start time again, so the firing must have arrived promptly, and
-     * with no resolve since the hint. */
-    if (a == NULL || !a->at_peer ||
-        (row->chain.first_episode != row->episode &&
-         row->first_seen_mono_ms - row->chain.gap_ms > a->received_mono_ms) ||
-        row->first_seen_mono_ms > contact_mono_ms + STANDBY_ALERT_RESEND_MS)
+    if (a == NULL || !a->at_peer)
         return false;
+
+    /* A sender may use the same start time again, so a resolve since the hint makes this another
+     * firing. */
+    if (row->chain.first_episode != row->episode &&
+        row->first_seen_mono_ms - row->chain.gap_ms > a->received_mono_ms)
+        return false;
+
+    /* The hint's firing would have reached this edge with the sender's next resend. */
+    if (row->first_seen_mono_ms > contact_mono_ms + STANDBY_ALERT_RESEND_MS)
+        return false;
+
     row->first_seen_mono_ms = min_i64(row->first_seen_mono_ms, a->received_mono_ms);
     return true;
 }
@@ -460,29 +472,43 @@ static bool has_episode_since(const struct standby_global_state *k, const struct
                               .suppressed_until_wall_ms = suppressed_until(k, set, row)});
 }
 
-/* Returns whether the acknowledgement covers an alert that no hint lists as covered, normally by
- * comparing row numbers. If it does not have this stream and epoch, its list of alerts decides.
- * Times are the last resort, for a hint that is truncated or from an older release. */
+/* Returns whether the acknowledgement covers an alert that no hint lists as covered. */
 static bool covers(const struct standby_global_state *k, const struct snapshot_incident *i,
                    const struct ack *a, const struct spool_row *row)
 {
     bool is_listed = ack_lists_alert(a, firing_alert_id(k->site, row->fp));
     bool is_earlier = row->first_seen_mono_ms <= standby_global_mono(k, a->at_wall_ms);
 
-    if (!a->bounded || (is_listed && a->snooze_ms > 0) ||
-        has_episode_since(k, &a->firings, row, row->episode))
+    /* The answer covers the whole incident. */
+    if (!a->bounded)
         return true;
-    if (a->firings.omits_wall_ms != 0) /* M9: an earlier alert may have been left out. */
+
+    /* M3: a snooze covers later firings of the same alerts. */
+    if (is_listed && a->snooze_ms > 0)
+        return true;
+
+    if (has_episode_since(k, &a->firings, row, row->episode))
+        return true;
+
+    /* M9: an earlier alert may have been left out. */
+    if (a->firings.omits_wall_ms != 0)
         return false;
+
     /* An older release lists no episodes, so its list of alerts stands for their firings. */
     is_listed &= !a->lists_episodes;
     if (is_listed && is_earlier)
         return true;
+
+    /* A cursor for this stream and epoch would have included a covered episode. */
     VEC_EACH (&a->firings.rows, const struct stream_cursor, c) {
         if (str_eq_c(spool_stream(k->spool), c->uuid) && c->epoch == spool_epoch(k->spool))
             return false;
     }
-    return is_listed || (is_earlier && !i->lists_coverage);
+    if (is_listed)
+        return true;
+
+    /* Times are the last resort, for a hint that is truncated or from an older release. */
+    return is_earlier && !i->lists_coverage;
 }
 
 /* M3: returns the snooze of an answered alert, or NULL. If only a hint shows that the alert is
@@ -524,8 +550,11 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
     if (has_lost_answers(k, i, row))
         return NULL;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
-        if (!a->revoked && (is_covered || covers(k, i, a, row)) &&
-            (newest == NULL || ack_cmp(a, newest) > 0))
+        if (a->revoked)
+            continue;
+        if (!is_covered && !covers(k, i, a, row))
+            continue;
+        if (newest == NULL || ack_cmp(a, newest) > 0)
             newest = a;
     }
     return newest;
@@ -733,8 +762,27 @@ static void find_run(const struct standby_global_state *k, const char *id,
         v->due_mono_ms = max_i64(v->due_mono_ms, due_ms);
 }
 
+/* Returns whether the answer still covers the firing that began with episode `first`. `is_listed`
+ * is true if a hint lists the alert as covered. */
+static bool covers_earlier_episode(const struct standby_global_state *k,
+                                   const struct snapshot_incident *i, const struct ack *a,
+                                   const struct spool_row *row, uint64_t first, bool is_listed)
+{
+    if (a->revoked)
+        return false;
+
+    /* The hint can refer to this firing only if the global tier has received it. */
+    if (is_listed)
+        return uplink_row_is_delivered(edge_uplink(k->e), first);
+
+    /* R6: an answer other than a snooze ends when the resolved notification is due. */
+    if (a->snooze_ms == 0 && a->lists_episodes && a->gaps < i->shared.ends.notified)
+        return false;
+    return has_episode_since(k, &a->firings, row, first);
+}
+
 /* Looks for an answer to an earlier episode of the firing (M1), in the incident that lists the
- * alert as covered, or in which it was in a gap at the last report of the global tier. */
+ * alert as covered, or in which it was in a gap according to the latest mirror. */
 static void find_earlier_answer(const struct edge *e, const struct spool_row *row,
                                 struct standby_verdict *v)
 {
@@ -760,11 +808,7 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
                 ? row->chain.first_episode
                 : row->chain.unbroken_episode;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
-        if (a->revoked ||
-            (a->snooze_ms == 0 && a->lists_episodes && !is_listed &&
-             a->gaps < i->shared.ends.notified) ||
-            !(is_listed ? uplink_row_is_delivered(edge_uplink(e), first)
-                        : has_episode_since(k, &a->firings, row, first)))
+        if (!covers_earlier_episode(k, i, a, row, first, is_listed))
             continue;
         set_answer(e, i, a, row, v);
         if (!has_episode_since(k, &a->firings, row, row->chain.steady_episode))
@@ -797,6 +841,8 @@ struct standby_verdict standby_global_verdict(const struct edge *e, const char *
     struct standby_verdict v = {.held_until_mono_ms = STANDBY_LONG_AGO};
     struct spool_row steady = *row;
     bool is_known;
+
+    REQUIRE(&edge_standby(e)->violations, row->seq != 0);
 
     /* Gaps in doubt change nothing that the global tier has decided (M3). */
     steady.episode = row->chain.steady_episode;

@@ -29,8 +29,8 @@ struct standby_verdict {
     bool is_forced;
     int64_t forced_mono_ms;
 
-    const struct ack
-        *ack; /* The answer that covers it. If NULL, the remaining members are unused. */
+    /* The answer that covers the firing. If it is NULL, the remaining fields are unused. */
+    const struct ack *ack;
     const struct ack_list *acks; /* All answers of the same incident. */
     const struct ack *snooze;    /* The snooze that determines the end for this firing, or NULL. */
     int64_t ack_timeout_ms;

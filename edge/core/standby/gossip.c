@@ -66,6 +66,17 @@ static size_t write_pending_records(struct standby *s, struct now now, struct js
     return n;
 }
 
+static bool is_message_due(const struct standby *s, bool asks, struct now now)
+{
+    if (s->gossip_pending)
+        return true;
+    if (now.mono_ms >= s->resend_mono_ms)
+        return true;
+
+    /* The first request for the peers' records does not wait for the resend timer. */
+    return asks && s->sync_requests == 0;
+}
+
 int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
 {
     struct json_writer w;
@@ -83,8 +94,7 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     /* Ask the peers for their records. If this edge was down only briefly, it has missed messages
      * without the peers noticing. */
     asks = s->sync_requests < SEND_TIMES && s->peers_n > 1;
-    if (!s->gossip_pending && !pause && now.mono_ms < s->resend_mono_ms &&
-        !(asks && s->sync_requests == 0))
+    if (!pause && !is_message_due(s, asks, now))
         return s->resend_mono_ms;
     s->sync_requests += asks;
     /* Stop waiting for the peers' records when the last signed request is sent. */

@@ -21,6 +21,7 @@ void standby_defer(struct standby *s, struct standby_incident *i, uint64_t firin
 {
     bool changed;
 
+    REQUIRE(&s->violations, s->on);
     if (due_mono_ms <= now.mono_ms)
         return;
     changed = set_until(i, min_i64(due_mono_ms, now.mono_ms + STANDBY_DELAY_MAX_MS));

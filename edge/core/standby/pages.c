@@ -101,15 +101,28 @@ static bool is_in_digest(const struct standby_page *p)
                                              : p->was_held && p->outgoing.attempt.tries == 0;
 }
 
+static bool is_selected(const struct standby_page *p, enum standby_pages which)
+{
+    switch (which) {
+    case PAGES_ALL:
+        return true;
+    case PAGES_UNSENT:
+        return !outbox_is_in_flight(&p->outgoing);
+    case PAGES_SUPERSEDED:
+        return !is_in_digest(p);
+    case PAGES_OF_STEP:
+        return p->step == p->incident->r.steps;
+    }
+    return false;
+}
+
 void standby_drop_pages(struct edge *e, struct standby_incident *i, enum standby_pages which,
                         struct out *out)
 {
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (which == PAGES_ALL || (which == PAGES_UNSENT && !outbox_is_in_flight(&p->outgoing)) ||
-            (which == PAGES_SUPERSEDED && !is_in_digest(p)) ||
-            (which == PAGES_OF_STEP && p->step == i->r.steps))
+        if (is_selected(p, which))
             cancel_page(e, p, out);
     }
 }

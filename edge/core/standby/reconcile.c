@@ -21,6 +21,13 @@
 
 /* ---- who sends ---- */
 
+/* Without the site key, this edge knows no acknowledgements or holds and can create no links, so it
+ * leaves the step to a peer that has the key and the alerts. */
+static bool yields_to_peer(const struct edge *e, const struct standby *s)
+{
+    return s->key[0] == '\0' && s->peer_has_key && alert_sharing_reaches_peers(e);
+}
+
 /* Returns when it is this edge's turn to send a page that is due at `due_ms`. The turns also apply
  * to a page that was overdue when standby began or its alert became pageable. An edge with peers
  * first listens briefly, because they may send it an acknowledgement that it lacks. */
@@ -33,14 +40,13 @@ static int64_t turn_mono(const struct edge *e, const struct standby_incident *i,
     int64_t ms = max_i64(max_i64(due_ms, listens_ms), i->pageable_mono_ms) +
                  uplink_duty(edge_uplink(e))->turn_ms;
 
-    /* Without the site key, this edge knows no acknowledgements or holds and can create no links,
-     * so it leaves the step to a peer that has the key and the alerts. The wait is limited unless
-     * the peer has sent a record of the incident. */
-    if (ms <= now.mono_ms && s->key[0] == '\0' && s->peer_has_key && alert_sharing_reaches_peers(e))
-        ms = min_i64(i->r.by[0] != '\0' && !standby_is_own_step(e, i)
-                         ? TIME_NEVER
-                         : ms + UNCONFIRMED_INHIBITION_MS,
-                     now.mono_ms + STANDBY_REVIEW_MS);
+    if (ms <= now.mono_ms && yields_to_peer(e, s)) {
+        bool has_peer_record = i->r.by[0] != '\0' && !standby_is_own_step(e, i);
+        /* The wait is limited unless the peer has shown that it knows the incident. */
+        int64_t limit_ms = has_peer_record ? TIME_NEVER : ms + UNCONFIRMED_INHIBITION_MS;
+
+        ms = min_i64(limit_ms, now.mono_ms + STANDBY_REVIEW_MS);
+    }
     return max_i64(ms, s->paused_until_mono_ms);
 }
 
@@ -70,17 +76,24 @@ static const char *duplicate_cause_of(const struct edge *e, const struct standby
                                       const struct standby_incident *i)
 {
     /* An edge that is missing from the cluster may have granted paging duty to a global node, or
-     * may be paging too. The same applies if this edge has no peers but a global node has reported
-     * another edge at the site, or the cluster had one. */
-    if (edge_peers_missing(e) > 0 ||
-        (edge_cluster_edge_count(e) <= 1 &&
-         (s->had_peers || uplink_duty(edge_uplink(e))->lowest.node[0] != '\0')))
+     * may be paging too. */
+    if (edge_peers_missing(e) > 0)
         return "dc_split";
+
+    /* The same applies if this edge is alone, but the cluster had another edge or a global node has
+     * reported one. */
+    if (edge_cluster_edge_count(e) <= 1 &&
+        (s->had_peers || uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
+        return "dc_split";
+
     /* An edge that comes earlier in the order has not reported this step. */
     if (uplink_duty(edge_uplink(e))->turn_ms > 0)
         return "takeover";
+
     /* An unreachable global node may have sent this page before its term expired. */
-    return i->seen.due_before_lapse && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
+    if (i->seen.due_before_lapse && i->step_mono_ms < s->begun_mono_ms)
+        return "takeover";
+    return "";
 }
 
 /* ---- steps ---- */
@@ -101,11 +114,15 @@ static void record(struct standby_incident *i, const struct new_facts *facts, st
 static void send_step(struct edge *e, struct standby_incident *i, const char *duplicate_cause,
                       struct now now, struct out *out)
 {
+    struct standby *s = edge_standby(e);
+
+    REQUIRE(&s->violations, s->on);
+    REQUIRE(&s->violations, i->seen.pageable > 0);
     i->began_mono_ms = i->step_seen_mono_ms = now.mono_ms;
     i->r.paged = i->r.queued = i->is_paused = false;
     i->texts.n = 0;
     str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
-    standby_incident_changed(edge_standby(e), i, out);
+    standby_incident_changed(s, i, out);
     standby_page_all(e, i, duplicate_cause, now, out);
 }
 
@@ -132,6 +149,7 @@ static void take_step(struct edge *e, struct standby_incident *i, const struct n
     struct new_facts facts CLEARED_FACTS = decide_step(standby_input(&of, e, i, now), &step);
     const char *duplicate_cause = duplicate_cause_of(e, s, i);
 
+    REQUIRE(&s->violations, next->due_mono_ms <= now.mono_ms);
     record(i, &facts, now);
     standby_drop_pages(e, i, PAGES_SUPERSEDED, out);
     standby_export_step(e, i, now);
@@ -144,6 +162,7 @@ static void take_over(struct edge *e, struct standby_incident *i, struct now now
 {
     bool is_own = standby_is_own_step(e, i);
 
+    REQUIRE(&edge_standby(e)->violations, !i->r.paged);
     edge_standby(e)->count.takeovers += !is_own;
     standby_import_step(e, i, now);
     send_step(e, i,

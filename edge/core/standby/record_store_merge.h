@@ -33,7 +33,7 @@ void standby_restore_record(struct edge *e, const struct row_op *row, struct now
  * nodes need, and leaves out the messages. */
 void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
                             bool with_pages, struct now now);
-/* Writes the incident's record to the database, and marks it for upload to all global nodes. */
+/* Writes the incident's record to the database, and queues it for upload to all global nodes. */
 void standby_store_incident(struct standby_incident *i, struct out *out);
 /* Stores the record after a change made by this edge, and queues it to be sent to the peers. */
 void standby_incident_changed(struct standby *s, struct standby_incident *i, struct out *out);

@@ -284,7 +284,7 @@ static int64_t run_inactive(struct edge *e, struct standby *s, struct now now, s
         edge_duty_lapses_ms(uplink_duty(edge_uplink(e))) > now.mono_ms)
         s->handback_mono_ms = now.mono_ms;
     if (s->handback_mono_ms == 0)
-        return TIME_NEVER; /* The uplink triggers the next run when paging duty is granted. */
+        return TIME_NEVER; /* The uplink wakes the engine when paging duty is granted. */
     if (now.mono_ms < s->handback_mono_ms + STANDBY_RETENTION_MS)
         return s->handback_mono_ms + STANDBY_RETENTION_MS;
     TAILQ_FOREACH_SAFE (i, &s->incidents, link, next) {
@@ -348,7 +348,7 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
             leave_standby(e, s, now, out);
     }
     if (!on) {
-        /* If standby is overdue, the cluster triggers the next run when it becomes ready. */
+        /* If standby is overdue, the cluster wakes the engine when it becomes ready. */
         wake = begins_ms > now.mono_ms ? begins_ms : TIME_NEVER;
         if (standby_is_sending(s, now))
             wake = min_i64(wake, s->ended_mono_ms + STANDBY_HAND_OVER_MS);
