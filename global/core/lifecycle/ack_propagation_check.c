@@ -25,12 +25,14 @@ static const struct report *next_unreached(const struct global *g, const struct 
     bool may_return = incident_is_in_gap(g, i);
 
     for (; report != NULL; report = TAILQ_NEXT(report, incident_link)) {
-        if ((seen != NULL && seen->site == report->stream->site &&
-             stream_same_group(seen, report->stream)) ||
-            !(report->holds_open || may_return) || report_suppressed(report))
+        /* Skip the group just checked, because thousands of reports come from a few groups. */
+        if (seen != NULL && seen->site == report->stream->site &&
+            stream_same_group(seen, report->stream))
             continue;
-        /* Skip further reports of this group, because thousands of reports come from a few groups.
-         */
+        if (!report->holds_open && !may_return)
+            continue;
+        if (report_suppressed(report))
+            continue;
         seen = report->stream;
         if ((!only_silent || group_silent(seen)) && may_page_on_standby(g, i, seen))
             return report;

@@ -73,6 +73,7 @@ static void unlist_ended_alerts(const struct global *g, const struct incident *i
 static void set_coverage(const struct global *g, const struct incident *i, struct ack *a,
                          struct answer_scope scope, bool late)
 {
+    const struct shared_incident *shared = &i->facts.shared;
     const struct firing_set stepped = incident_stepped_firings(i);
 
     if (scope.message != NULL)
@@ -85,14 +86,14 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
         named_add_known(g, i, &a->firings);
     viewed_add(g, i, scope.viewed, &a->firings);
     a->message_wall_ms = scope.sent_wall_ms;
-    a->gaps = i->facts.shared.ends.gaps;
-    a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&i->facts.shared.acks) &&
+    a->gaps = shared->ends.gaps;
+    a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&shared->acks) &&
                       ack_coverage_lacks_any(g, i, &a->firings, false);
     a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
+    a->run = shared->at.run;
     /* An earlier message does not answer the current page about new alerts. */
-    a->run =
-        i->facts.shared.at.run - (i->facts.shared.at.run > 0 && i->facts.shared.new_alerts.n > 0 &&
-                                  !incident_acked(i) && !covers_new_alerts(g, i, a));
+    if (a->run > 0 && shared->new_alerts.n > 0 && !incident_acked(i) && !covers_new_alerts(g, i, a))
+        a->run--;
     older_export_ack(g, i, a);
     if (a->snooze_ms > 0 && scope.message == NULL)
         unlist_ended_alerts(g, i, a);
@@ -143,8 +144,8 @@ void incident_answer(struct global *g, struct incident *i, struct str user, stru
     int64_t at_wall_ms = node_now(g).wall_ms;
     struct ack a;
 
-    if (actions_last_request(&i->facts) !=
-        NULL) /* Follow that request even if the clocks disagree. */
+    /* Order the answer after the last request, even if the clocks disagree. */
+    if (actions_last_request(&i->facts) != NULL)
         at_wall_ms = max_i64(at_wall_ms, actions_last_request(&i->facts)->at_wall_ms);
     VEC_EACH (&i->facts.shared.acks, const struct ack, other) {
         /* A full list evicts its oldest ack, and the order of snoozes matters, so make this ack
@@ -174,25 +175,31 @@ bool answer_covers_more(const struct global *g, const struct incident *i, struct
 
 bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user)
 {
-    return incident_accepts_answers(g, i) &&
-           (!incident_acked(i) || requests_await_user(&i->facts, user) || acks_need_renewal(i) ||
-            answer_covers_more(g, i, answer_scope(g, i, (struct message_ref){.user = user})));
+    if (!incident_accepts_answers(g, i))
+        return false;
+    if (!incident_acked(i))
+        return true;
+    if (requests_await_user(&i->facts, user))
+        return true;
+    if (acks_need_renewal(i))
+        return true;
+    return answer_covers_more(g, i, answer_scope(g, i, (struct message_ref){.user = user}));
 }
 
 /* The answer also waits for earlier acknowledgements, so that a retry after status 202 is not
  * confirmed too early. */
-void digest_acknowledge(struct global *g, const struct digest_members *reports, struct str user,
+void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out)
 {
-    struct incident **open = ARENA_ARRAY(out_arena(out), struct incident *, reports->n);
-    struct ack_counts counts = {.missing = reports->missing};
+    struct incident **open = ARENA_ARRAY(out_arena(out), struct incident *, members->n);
+    struct ack_counts counts = {.missing = members->missing};
     size_t open_n = 0;
 
-    for (size_t n = 0; n < reports->n; n++) {
-        struct incident *i = reports->v[n];
+    for (size_t n = 0; n < members->n; n++) {
+        struct incident *i = members->v[n];
         struct answer_scope scope = answer_scope(
-            g, i, (struct message_ref){.user = user, .sent_wall_ms = reports->sent_wall_ms});
+            g, i, (struct message_ref){.user = user, .sent_wall_ms = members->sent_wall_ms});
         const char *outdated = scope.outdated;
 
         if (!incident_accepts_answers(g, i)) {

@@ -35,12 +35,12 @@ bool answer_covers_more(const struct global *g, const struct incident *i,
  * incident reopened. */
 bool incident_awaits_ack(const struct global *g, const struct incident *i, struct str user);
 /* Acknowledges the incidents of a digest that await it, and answers the request with `answer`. */
-void digest_acknowledge(struct global *g, const struct digest_members *reports, struct str user,
+void digest_acknowledge(struct global *g, const struct digest_members *members, struct str user,
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out);
 
-/* Acknowledges the firings in the scope. If
- * `snooze_ms` is not 0, call incident_check_snooze_support first. */
+/* Acknowledges the firings in the scope. If `snooze_ms` is not 0, call
+ * incident_check_snooze_support first. */
 void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
                      int64_t snooze_ms, struct answer_scope scope, struct out *out);
 /* Fails if a node that may page for the incident would treat a snooze as a plain ack. */

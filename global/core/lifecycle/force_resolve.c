@@ -94,6 +94,9 @@ void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct i
     bool is_later = other->generation > i->generation;
     bool all_forced = !is_later && !TAILQ_EMPTY(&other->holding);
 
+    REQUIRE(node_violations(g), i->facts.shared.forced);
+    REQUIRE(node_violations(g), other != i);
+
     TAILQ_FOREACH (report, &other->holding, holding_link)
         all_forced = all_forced && forced_alerts_contain(i, report);
     if (all_forced && !other->facts.resolved)

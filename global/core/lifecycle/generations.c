@@ -50,8 +50,14 @@ bool incident_ended_since(const struct global *g, const struct report *report, s
     if (d->mirror_left_suppressed &&
         (report->incident == NULL || report_firing(report).suppressed_until_wall_ms != 0))
         return false;
-    return d->mirror_generation > 0 && d->mirror_generation >= d->generation && !d->mirror_open &&
-           !d->mirror_forced && d->mirror_resolved_wall_ms > report->s.first_seen_wall_ms;
+    if (d->mirror_generation == 0 || d->mirror_generation < d->generation)
+        return false;
+    if (d->mirror_open)
+        return false;
+    /* The alerts may still be firing after a forced resolve. */
+    if (d->mirror_forced)
+        return false;
+    return d->mirror_resolved_wall_ms > report->s.first_seen_wall_ms;
 }
 
 /* This applies only to incidents with a single site. With several sites, the other node may have
@@ -65,25 +71,50 @@ bool incident_resolved_elsewhere(const struct global *g, const struct report *re
 
 bool generation_is_untouched(const struct global *g, const struct incident *i)
 {
-    return node_config(g)->nodes_n > 1 && i->system == NULL && i->facts.shared.at.step < 0 &&
-           i->facts.shared.at.run == 0 && i->facts.shared.acks.n == 0 &&
-           i->facts.shared.owner.n == 0 && i->facts.actions.n == 0 && i->facts.paged.n == 0 &&
-           !i->facts.shared.forced &&
-           i->known_as.n == 0 && /* No edge on standby has paged for it either. */
-           !i->recovered;
+    const struct shared_incident *shared = &i->facts.shared;
+
+    /* A single node does not have to agree with others on the number. */
+    if (node_config(g)->nodes_n <= 1)
+        return false;
+    if (i->system != NULL)
+        return false;
+    /* A run has begun. */
+    if (shared->at.step >= 0 || shared->at.run > 0)
+        return false;
+    /* The incident has been answered or has changed its owner, or a user has acted on it. */
+    if (shared->acks.n > 0 || shared->owner.n > 0 || i->facts.actions.n > 0)
+        return false;
+    if (i->facts.paged.n > 0)
+        return false;
+    if (shared->forced)
+        return false;
+    /* An edge on standby has paged for it. */
+    if (i->known_as.n > 0)
+        return false;
+    /* A recovered incident comes from a mirror, so its number has been published. */
+    return !i->recovered;
 }
 
 bool generation_is_unused(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
-    return generation_is_untouched(g, i) && d != NULL && d->last == i &&
-           d->mirror_generation < i->generation &&
-           mirror_find(g, str_from(node_name(g)), incident_id(i)) == NULL;
+    if (!generation_is_untouched(g, i))
+        return false;
+    if (d == NULL || d->last != i)
+        return false;
+    /* This node has received a mirror with this number or a later one. */
+    if (d->mirror_generation >= i->generation)
+        return false;
+    /* Other nodes may know the number once this node has published it. */
+    return mirror_find(g, str_from(node_name(g)), incident_id(i)) == NULL;
 }
 
 void generation_reuse(struct global *g, struct incident *i)
 {
+    REQUIRE(node_violations(g), i->facts.resolved);
+    REQUIRE(node_violations(g), i->facts.shared.acks.n == 0);
+
     VEC_EACH (&i->sites, char *, site)
         free(*site);
     i->sites.n = 0;
@@ -110,6 +141,8 @@ static int64_t report_joins_mono(const struct global *g, const struct incident *
 int64_t generation_gap_ms(const struct global *g, const struct incident *last,
                           const struct report *report)
 {
+    REQUIRE(node_violations(g), last->facts.resolved);
+
     if (report == NULL)
         return node_now(g).mono_ms - last->resolved_mono_ms;
     /* M9: the alert has been firing all along, but has not kept the incident open. */
@@ -149,19 +182,25 @@ bool generation_continues(const struct global *g, const struct dedup *d,
                : generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms;
 }
 
+/* Returns whether the key's last incident is resolved, and no mirror shows a later one. */
+static bool newest_is_resolved(const struct dedup *d)
+{
+    return d->last != NULL && d->last->facts.resolved && d->mirror_generation <= d->generation;
+}
+
 struct dedup *generation_key_for(struct global *g, struct str key, const struct report *report)
 {
     struct dedup *d = dedup_get(g, key), *to = dedup_linked(g, d);
 
-    /* The alert has been in a later incident than the linked key's newest one on any node. */
-    if (to != NULL && to->last != NULL && to->last->facts.resolved &&
-        to->mirror_generation <= to->generation && report->incident != NULL &&
-        report->incident == d->last)
+    if (to == NULL)
         return d;
-    return to != NULL && (d->last == NULL || d->last->facts.resolved) &&
-                   generation_continues(g, to, report)
-               ? to
-               : d;
+    /* The alert has been in a later incident than the linked key's newest one. */
+    if (newest_is_resolved(to) && report->incident != NULL && report->incident == d->last)
+        return d;
+    /* An open incident under the alert's own key takes precedence. */
+    if (d->last != NULL && !d->last->facts.resolved)
+        return d;
+    return generation_continues(g, to, report) ? to : d;
 }
 
 /* ---- keys whose incidents are past their retention ---- */

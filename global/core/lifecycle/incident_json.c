@@ -14,7 +14,7 @@
 #define SITES_PREFETCHED 16
 
 /* These tables list groups of fields that the row and the mirror share, in output order. */
-#define FIELD(name, report, ...) JSON_FIELD(struct incident, name, report, __VA_ARGS__)
+#define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)
 
 static const struct json_field identity_fields[] = {
     FIELD("dedup_key", dedup_key),
@@ -167,7 +167,6 @@ bool incident_read_row(const struct json_view *o, struct incident *i, struct now
 
     if (!facts_read_row(o, &i->facts, now) || !read_common(o, i) || !read_system(o, i) ||
         JSON_GET_FIELDS(o, row_only_fields, i, NULL) < 0 ||
-
         JSON_GET(o, NULL, INTO("opened_ms", &i->opened_wall_ms),
                  INTO("resolved_ms", &i->resolved_wall_ms), INTO("claimed_here", &claimed_here),
                  INTO_ARRAY("known_as", &names)) < 0)

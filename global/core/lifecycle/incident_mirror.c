@@ -48,8 +48,8 @@
 
 /* ---- sending ---- */
 
-/* Returns the sites that receive the incident's mirror. This uses every site that has ever had a
- * report, because resolved reports may already have been evicted. */
+/* Returns the sites that receive the incident's mirror. This uses every site that has ever had an
+ * alert in it, because resolved reports may already have been evicted. */
 static size_t mirror_sites(const struct global *g, const struct incident *i, struct arena *a,
                            struct site ***ret)
 {
@@ -67,13 +67,21 @@ static size_t mirror_sites(const struct global *g, const struct incident *i, str
 }
 
 /* Returns whether the incident's mirror would only repeat that another node is sending pages, which
- * that node has already reported to the same edges. With several sites the mirror is needed anyway,
- * because the nodes may reach different sites. */
+ * that node has already reported to the same edges. */
 static bool only_repeats_claim(const struct incident *i)
 {
-    if (i->claim != CLAIM_OTHER || i->sites.n != 1 || i->system != NULL || i->facts.resolved ||
-        i->facts.shared.acks.n > 0 || i->facts.shared.owner.n > 0 || i->facts.actions.n > 0 ||
-        i->known_as.n > 0)
+    if (i->claim != CLAIM_OTHER)
+        return false;
+    /* With several sites, the nodes may reach different edges. */
+    if (i->sites.n != 1)
+        return false;
+    if (i->system != NULL || i->facts.resolved)
+        return false;
+    /* The other node may lack an answer, a change of the owner or an action. */
+    if (i->facts.shared.acks.n > 0 || i->facts.shared.owner.n > 0 || i->facts.actions.n > 0)
+        return false;
+    /* An edge on standby has paged for the incident. */
+    if (i->known_as.n > 0)
         return false;
     VEC_EACH (&i->facts.step_pages, const struct step_page, page) {
         if (page->own || page->done || page->failed)
@@ -96,25 +104,62 @@ static bool resolve_needs_relay(const struct global *g, const struct incident *i
     return false;
 }
 
+/* `sent` is this node's previous mirror of the incident, or NULL. */
+static bool goes_to_all_sites(const struct global *g, const struct incident *i,
+                              const struct mirror *sent)
+{
+    if (i->system != NULL)
+        return true;
+    /* An edge that has received the mirror once must also learn that the incident is resolved. */
+    if (sent != NULL && sent->all_sites)
+        return true;
+    return unreachable_needs_relay(g, i) || resolve_needs_relay(g, i);
+}
+
+/* Every node opens an incident independently, so the opening alone needs no mirror. */
+static bool has_state_to_replicate(const struct incident *i)
+{
+    const struct shared_incident *shared = &i->facts.shared;
+
+    /* A run has begun. */
+    if (shared->at.step >= 0 || shared->at.run > 0)
+        return true;
+    if (shared->acks.n > 0 || shared->forced || shared->owner.n > 0)
+        return true;
+    /* Other nodes cannot observe the cause of a manual incident. */
+    if (system_alert_is_manual(i->system))
+        return true;
+    /* M6: the edges learn from the mirror which alerts to hold on standby. */
+    return i->hold.for_ms != 0;
+}
+
+/* Returns whether the mirror must state that this node took the step but can no longer page. */
+static bool yields_step(const struct global *g, const struct incident *i)
+{
+    if (i->firing_sites.n == 0 || i->sites.n <= 1)
+        return false;
+    if (i->claim == CLAIM_OTHER)
+        return false;
+    /* M7: the flag is only for peers that the relay does not serve. */
+    if (!unrelayed_peer_exists(g))
+        return false;
+    return pager_role(g, i) == PAGER_NONE;
+}
+
 bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 {
     struct site **sites;
     size_t n = mirror_sites(g, i, out_arena(out), &sites);
     const struct mirror *sent = mirror_find(g, str_from(node_name(g)), incident_id(i));
-    /* An edge that has received the mirror once must also learn that the incident is resolved. */
-    bool to_all = i->system != NULL || (sent != NULL && sent->all_sites) ||
-                  unreachable_needs_relay(g, i) || resolve_needs_relay(g, i);
+    bool to_all = goes_to_all_sites(g, i, sent);
     const struct report *any =
         TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->reports) : TAILQ_FIRST(&i->holding);
     bool fits = false;
 
     i->mirrored_ack_timeout_ms = phase_policy(g, i, i->facts.shared.at.phase)->ack_timeout_ms;
     i->hold = standby_hold_of(g, i);
-    /* There is nothing to replicate yet if every node opens the incident independently. If an edge
-     * has paged for it on standby, the nodes still exchange their timelines, to agree on them. */
-    if (i->facts.shared.at.step < 0 && i->facts.shared.at.run == 0 && i->facts.shared.acks.n == 0 &&
-        !i->facts.shared.forced && i->facts.shared.owner.n == 0 &&
-        !system_alert_is_manual(i->system) && i->hold.for_ms == 0 && sent == NULL) {
+    if (!has_state_to_replicate(i) && sent == NULL) {
+        /* If an edge has paged on standby, the nodes still exchange their timelines. */
         i->timeline.omitted_from_mirror = i->known_as.n > 0;
         return true;
     }
@@ -133,8 +178,7 @@ bool incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         i->has_relayed = brevity == FULL_BODY && !to_all && unrelayed_write_alert(&w, g, i);
         if (brevity < NO_SITES)
             unrelayed_write_cleared(&w, g, i);
-        if (i->firing_sites.n > 0 && i->sites.n > 1 && i->claim != CLAIM_OTHER &&
-            unrelayed_peer_exists(g) && pager_role(g, i) == PAGER_NONE)
+        if (yields_step(g, i))
             json_put_bool(&w, "yields", true);
         if (i->facts.shared.owner.linked && any != NULL)
             json_put_str(&w, "current_key", incident_key_of(g, any, out_arena(out)));
@@ -172,8 +216,8 @@ static void note_new_acks(struct incident *i, const struct incident *remote, uin
 
         if ((missing & 1) == 0 || a == NULL)
             continue;
-        if (!a->lists_episodes &&
-            remote->facts.shared.ends.gaps == 0) /* It comes from an older release. */
+        /* The ack comes from an older release. */
+        if (!a->lists_episodes && remote->facts.shared.ends.gaps == 0)
             (void)facts_answer_follows(&i->facts, a,
                                        i->system != NULL
                                            ? i->facts.shared.ends.gaps
@@ -192,8 +236,7 @@ static void follow_step(struct global *g, struct incident *i)
     if (i->facts.shared.at.step < 0)
         return;
     i->claim = CLAIM_OTHER;
-    /* The step may have arrived before the alert. It is at least that old, whatever the clocks say.
-     */
+    /* The step may have arrived before the alert. It is at least that old on any clock. */
     if (d->mirror_step_mono_ms != 0 && d->mirror_step_wall_ms == i->facts.shared.step_wall_ms)
         i->step_mono_ms = min_i64(i->step_mono_ms, d->mirror_step_mono_ms);
 }
@@ -201,8 +244,7 @@ static void follow_step(struct global *g, struct incident *i)
 /* Another node has the same step, which it may have taken `earlier_ms` before this node. */
 static void share_step(struct global *g, struct incident *i, int64_t earlier_ms, bool was_untried)
 {
-    /* The delay starts with the earlier attempt. A greater difference may come from a wrong clock.
-     */
+    /* The delay starts with the earlier attempt. A larger difference may be a clock error. */
     if (earlier_ms > TAKEOVER_MS && earlier_ms < MS_PER_MIN) {
         i->step_mono_ms -= earlier_ms;
         incident_changed(g, i);
@@ -225,14 +267,15 @@ static void follow_acks(struct global *g, struct incident *i, bool was_acked, bo
 static unsigned merge_facts(struct global *g, struct incident *i, const struct incident *remote,
                             struct out *out)
 {
+    const struct shared_incident *shared = &i->facts.shared;
     struct str team = remote->facts.shared.owner.n > 0
-                          ? arena_str(out_arena(out), str_from(i->facts.shared.team_name))
+                          ? arena_str(out_arena(out), str_from(shared->team_name))
                           : STR_EMPTY;
     bool was_acked = incident_acked(i), was_untried = run_step_is_untried(&i->facts);
     int order = facts_step_cmp(&remote->facts, &i->facts);
     uint64_t missing = missing_acks(i, remote);
-    int64_t step_wall_ms = i->facts.shared.step_wall_ms;
-    unsigned changes, gaps = i->facts.shared.ends.gaps;
+    int64_t step_wall_ms = shared->step_wall_ms;
+    unsigned changes, gaps = shared->ends.gaps;
 
     if (order > 0)
         pages_leave_step(g, i, NULL, out);
@@ -247,14 +290,14 @@ static unsigned merge_facts(struct global *g, struct incident *i, const struct i
     if (!was_acked && incident_acked(i) && missing == 0)
         incident_log(i, out, "covered");
     /* M4: the answer also ends a run that its node did not know yet. */
-    if (!was_acked && incident_acked(i) && remote->facts.shared.at.run < i->facts.shared.at.run)
+    if (!was_acked && incident_acked(i) && remote->facts.shared.at.run < shared->at.run)
         facts_answers_end_run(&i->facts);
-    if (i->facts.shared.ends.gaps > gaps)
-        i->refired_mono_ms = past_wall_to_mono(g, i->facts.shared.ends.at_wall_ms);
+    if (shared->ends.gaps > gaps)
+        i->refired_mono_ms = past_wall_to_mono(g, shared->ends.at_wall_ms);
     if (order > 0)
         follow_step(g, i);
-    else if (order == 0 && i->facts.shared.at.step >= 0)
-        share_step(g, i, step_wall_ms - i->facts.shared.step_wall_ms, was_untried);
+    else if (order == 0 && shared->at.step >= 0)
+        share_step(g, i, step_wall_ms - shared->step_wall_ms, was_untried);
     return changes;
 }
 
@@ -333,7 +376,7 @@ static bool is_older_with_same_id(const struct incident *i, const struct inciden
  * loss rank below those of other nodes. They arrive in any order, so among them the resolved
  * version wins. An open version from a dead node does not override another node's resolved
  * version. */
-static bool is_newer_report(const struct global *g, const struct dedup *d,
+static bool is_newer_mirror(const struct global *g, const struct dedup *d,
                             const struct incident *remote, struct str origin)
 {
     if (remote->generation != d->mirror_generation)
@@ -349,7 +392,7 @@ static struct dedup *record_generation(struct global *g, const struct incident *
 {
     struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
 
-    if (is_newer_report(g, d, remote, origin)) {
+    if (is_newer_mirror(g, d, remote, origin)) {
         d->mirror_generation = remote->generation;
         d->mirror_own = str_eq_c(origin, node_name(g));
         d->mirror_open = !remote->facts.resolved;
@@ -387,15 +430,17 @@ static bool fires_since(const struct incident *i, int64_t wall_ms)
 }
 
 /* Returns whether the mirror is an abandoned one that must be ignored. Edges keep the mirror of an
- * open incident forever if its node has died or has lost its database. After the retention period,
- * the other nodes may have forgotten that incident and reused its ID. The mirror is then valid only
- * if an alert has been firing ever since. */
+ * open incident forever if its node has died or has lost its database. */
 static bool is_abandoned(const struct global *g, const struct incident *i,
                          const struct incident *remote, struct str origin)
 {
-    return !remote->facts.resolved && !global_peer_alive(g, origin) &&
-           node_now(g).wall_ms - last_activity_wall_ms(remote) > node_config(g)->retention_ms &&
-           (i == NULL || !fires_since(i, last_activity_wall_ms(remote)));
+    if (remote->facts.resolved || global_peer_alive(g, origin))
+        return false;
+    /* After the retention period, the nodes may have forgotten the incident and reused its ID. */
+    if (node_now(g).wall_ms - last_activity_wall_ms(remote) <= node_config(g)->retention_ms)
+        return false;
+    /* The mirror is still valid if an alert has been firing ever since. */
+    return i == NULL || !fires_since(i, last_activity_wall_ms(remote));
 }
 
 static bool matches_id(const struct incident *remote, struct str incident)
@@ -430,7 +475,7 @@ static struct incident *create_missing(struct global *g, const struct mirror_upd
 }
 
 /* Keeps what the choice of the paging node needs to know about another node's mirror. */
-static void note_report(const struct mirror_update *u, const struct json_view *o)
+static void note_paging_flags(const struct mirror_update *u, const struct json_view *o)
 {
     const struct json_view *cleared = NULL;
     bool yields = false;
@@ -440,6 +485,67 @@ static void note_report(const struct mirror_update *u, const struct json_view *o
         return;
     u->stored->yields = yields;
     u->stored->has_cleared = cleared != NULL;
+}
+
+/* Moves the alerts that a user has resolved in `i` out of `last`, which was the key's last incident
+ * on this node before the mirror arrived. */
+static void reclaim_forced_alerts(struct global *g, struct incident *i, struct incident *last,
+                                  const struct incident *remote, struct out *out)
+{
+    if (!i->facts.shared.forced)
+        return;
+    if (last == NULL || last == i || last->generation > i->generation + 1)
+        return;
+    /* M1: the other node has seen a forced firing outlast a gap. */
+    if (!last->facts.resolved && generation_is_untouched(g, last))
+        forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
+    incident_adopt_forced_alerts(g, i, last, out);
+}
+
+/* Returns whether `generation` is the key's newest, is open elsewhere, and has not begun here. */
+static bool lacks_open_generation(const struct dedup *d, uint64_t generation)
+{
+    return d->generation < generation && d->mirror_generation == generation && d->mirror_open;
+}
+
+/* Applies a valid mirror, whose body `o` has been read into `remote`. `i` is NULL if this node does
+ * not have the incident. */
+static void apply_mirror(struct global *g, struct incident *i, const struct mirror_update *u,
+                         const struct json_view *o, struct incident *remote, struct arena *a,
+                         struct out *out)
+{
+    if (i == NULL && !u->own)
+        i = generation_follow_numbering(g, remote, out);
+    else if (i != NULL)
+        suppressed_undo_move(g, i, remote, out);
+    struct dedup *d = record_generation(g, remote, u->origin);
+    struct incident *last = d->last;
+    struct str current_key = STR_EMPTY;
+
+    note_paging_flags(u, o);
+    mirror_note_end(u, remote->facts.resolved ? remote->resolved_wall_ms : 0);
+    if (i == NULL) {
+        manual_incident_read_mirrored(o, a, remote);
+        i = create_missing(g, u, d, remote, out);
+    }
+    if (i == NULL && remote->facts.resolved)
+        recovery_schedule_history(g, remote);
+    if (i == NULL)
+        recovery_schedule_missed(g, d);
+    if (i != NULL && !is_older_with_same_id(i, remote)) {
+        merge(g, i, remote, out);
+        unrelayed_apply_cleared(g, i, o, out);
+        if (remote->facts.resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
+            reports_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)), out);
+        reclaim_forced_alerts(g, i, last, remote, out);
+        if (u->own)
+            timeline_recover_own(g, i, o, out);
+    }
+    if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 && current_key.n == DEDUP_KEY_N &&
+        remote->generation >= d->generation)
+        incident_follow_key(g, d, current_key, out);
+    if (i == NULL && node_context(g)->started && lacks_open_generation(d, remote->generation))
+        unrelayed_apply_alert(g, o, out);
 }
 
 /* Merges an incident mirror. Any change marks the incident as changed, so incident_send_mirror
@@ -462,47 +568,7 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
     } else if (i == NULL && generation_absorb_expired(g, remote)) {
         mirror_note_end(u, remote->resolved_wall_ms);
     } else if (!is_abandoned(g, i, remote, u->origin)) {
-        if (i == NULL && !u->own)
-            i = generation_follow_numbering(g, remote, out);
-        else if (i != NULL)
-            suppressed_undo_move(g, i, remote, out);
-        struct dedup *d = record_generation(g, remote, u->origin);
-        struct incident *last = d->last;
-        struct str current_key = STR_EMPTY;
-
-        note_report(u, o);
-        mirror_note_end(u, remote->facts.resolved ? remote->resolved_wall_ms : 0);
-        if (i == NULL) {
-            manual_incident_read_mirrored(o, a, remote);
-            i = create_missing(g, u, d, remote, out);
-        }
-        if (i == NULL && remote->facts.resolved)
-            recovery_schedule_history(g, remote);
-        if (i == NULL)
-            recovery_schedule_missed(g, d);
-        if (i != NULL && !is_older_with_same_id(i, remote)) {
-            merge(g, i, remote, out);
-            unrelayed_apply_cleared(g, i, o, out);
-            if (remote->facts.resolved && i->firing_sites.n == 1 &&
-                i->firing_sites.v[0].site->silent)
-                reports_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
-                                    out);
-            if (i->facts.shared.forced && last != NULL && last != i &&
-                last->generation <= i->generation + 1) {
-                /* M1: the other node has seen a forced firing outlast a gap. */
-                if (!last->facts.resolved && generation_is_untouched(g, last))
-                    forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
-                incident_adopt_forced_alerts(g, i, last, out);
-            }
-            if (u->own)
-                timeline_recover_own(g, i, o, out);
-        }
-        if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 &&
-            current_key.n == DEDUP_KEY_N && remote->generation >= d->generation)
-            incident_follow_key(g, d, current_key, out);
-        if (i == NULL && node_context(g)->started && d->generation < remote->generation &&
-            d->mirror_generation == remote->generation && d->mirror_open)
-            unrelayed_apply_alert(g, o, out);
+        apply_mirror(g, i, u, o, remote, a, out);
     }
     incident_free(remote);
     return MERGE_CHANGED;

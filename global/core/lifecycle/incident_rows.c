@@ -40,8 +40,7 @@ void incident_put_row(struct incident *i, struct out *out)
 void incident_put(struct global *g, struct incident *i, struct out *out)
 {
     actions_publish(g, i, out); /* A request comes before the new holder that it explains. */
-    /* Another node's claim is already stored in that node's mirror, which a restart merges again.
-     */
+    /* Another node's claim is already stored in its mirror, which a restart merges again. */
     if (incident_send_mirror(g, i, out) || i->row_hash == 0)
         incident_put_row(i, out);
     timeline_publish(g, i, out);
@@ -55,26 +54,26 @@ static bool restore_incident(struct global *g, const struct row_op *row, struct 
     struct str key = STR_EMPTY;
     uint64_t generation = 0;
     struct incident *i;
-    bool ok;
 
     if (json_view_parse_object(row->value, a, &o, NULL) < 0)
         return false;
-    ok = JSON_GET(o, NULL, INTO("dedup_key", &key), INTO("generation", &generation)) == 0 &&
-         key.n == DEDUP_KEY_N && generation > 0 && row->key.n == INCIDENT_ID_N &&
-         incident_get(g, row->key) == NULL;
-    if (ok) {
-        i = incident_new(g, dedup_get(g, key), generation);
-        ok = incident_read_row(o, i, node_now(g)) && str_eq(incident_id(i), row->key);
-        if (ok) {
-            i->row_hash = row_hash(row->value);
-            lifecycle_bind(g, i);
-            node_modules(g)->lifecycle->open_n += !i->facts.resolved;
-        } else { /* Firing alerts will open a new incident. The generation number stays used. */
-            incident_unlink(g, i);
-            incident_free(i);
-        }
+    if (JSON_GET(o, NULL, INTO("dedup_key", &key), INTO("generation", &generation)) != 0)
+        return false;
+    if (key.n != DEDUP_KEY_N || generation == 0 || row->key.n != INCIDENT_ID_N)
+        return false;
+    if (incident_get(g, row->key) != NULL)
+        return false;
+    i = incident_new(g, dedup_get(g, key), generation);
+    if (!incident_read_row(o, i, node_now(g)) || !str_eq(incident_id(i), row->key)) {
+        /* Firing alerts will open a new incident. The generation number stays used. */
+        incident_unlink(g, i);
+        incident_free(i);
+        return false;
     }
-    return ok;
+    i->row_hash = row_hash(row->value);
+    lifecycle_bind(g, i);
+    node_modules(g)->lifecycle->open_n += !i->facts.resolved;
+    return true;
 }
 
 bool incident_restore_row(struct global *g, const struct row_op *row, struct out *out)

@@ -82,6 +82,9 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
+    REQUIRE(node_violations(g), i->facts.resolved);
+    REQUIRE(node_violations(g), !i->facts.shared.forced);
+
     facts_set_resolved(&i->facts, false);
     i->history_only = false;
     i->standings.moved = 0;
@@ -153,6 +156,22 @@ static struct incident *begin_generation(struct global *g, struct dedup *d,
     return i;
 }
 
+/* Returns whether `report`, which is NULL for an alarm, may reopen the key's last incident. */
+static bool may_reopen_last(const struct global *g, const struct dedup *d,
+                            const struct report *report)
+{
+    const struct incident *i = d->last;
+
+    if (i->facts.shared.forced)
+        return false;
+    if (generation_gap_ms(g, i, report) >= node_config(g)->reopen_window_ms)
+        return false;
+    /* Another node has a later generation open, and all nodes must use the same incident. */
+    if (d->mirror_open && d->mirror_generation > i->generation)
+        return false;
+    return true;
+}
+
 /* Returns the incident that a firing report with this key joins. That is the open incident, a
  * recently resolved one that reopens, or a new one. */
 static struct incident *incident_for(struct global *g, struct dedup *d,
@@ -163,26 +182,23 @@ static struct incident *incident_for(struct global *g, struct dedup *d,
 
     if (i != NULL && !i->facts.resolved)
         return i;
-    /* Do not reopen if another node has a later generation open, because all nodes must use the
-     * same incident. */
-    if (i != NULL && !i->facts.shared.forced &&
-        generation_gap_ms(g, i, report) < node_config(g)->reopen_window_ms &&
-        !(d->mirror_open && d->mirror_generation > i->generation)) {
-        if (i->rule_name[0] == '\0') { /* The incident was recovered, and mirrors name no rule. */
-            free(i->rule_name);
-            i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
-            lifecycle_bind(g, i);
-        }
-        if (report == NULL || !suppressed_stays_aside(g, i, report))
-            fire_again(g, i, report, out);
-        return i;
+    if (i == NULL || !may_reopen_last(g, d, report))
+        return begin_generation(g, d, subject, report, out);
+    if (i->rule_name[0] == '\0') { /* The incident was recovered, and mirrors name no rule. */
+        free(i->rule_name);
+        i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
+        lifecycle_bind(g, i);
     }
-    return begin_generation(g, d, subject, report, out);
+    if (report == NULL || !suppressed_stays_aside(g, i, report))
+        fire_again(g, i, report, out);
+    return i;
 }
 
 void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
                        struct str who, struct out *out)
 {
+    REQUIRE(node_violations(g), !i->facts.resolved);
+
     facts_set_resolved(&i->facts, true);
     i->standings.had_only_bystanders = false;
     i->resolved_wall_ms = node_now(g).wall_ms;
@@ -218,9 +234,8 @@ void incident_remove_report(struct report *report)
     report->carried_over = false;
 }
 
-/* Updates the ack coverage for `report` in an incident that has an ack. This can change the
- * incident's state, because an uncovered alert may resolve or fire again after it has been paged.
- */
+/* Updates the report's coverage in an incident that has an ack. This can change the incident's
+ * state, because an uncovered alert may resolve or fire again after it has been paged. */
 static void review_coverage(struct global *g, struct report *report, struct out *out)
 {
     struct incident *i = report->incident;
@@ -415,10 +430,14 @@ static bool continues_forced_firing(const struct global *g, const struct report 
             g, i, report->firing.episode.from_mono_ms - report->firing.previous.to_mono_ms);
     gaps_note_report(g, i, report);
     gap = gaps_find(g, i);
-    return gap.longest_ms == 0 ||
-           !gap_ends_firings(
-               g, i, report_gap_ms(report, report->previous_ends_wall_ms, gap.longest_ms)) ||
-           incident_doubt_until_mono(g, i) > gap.to_mono_ms;
+    if (gap.longest_ms == 0)
+        return true;
+    /* M1: a firing outlasts a short gap. */
+    if (!gap_ends_firings(g, i,
+                          report_gap_ms(report, report->previous_ends_wall_ms, gap.longest_ms)))
+        return true;
+    /* A gap in doubt does not count. */
+    return incident_doubt_until_mono(g, i) > gap.to_mono_ms;
 }
 
 /* Returns the incident that was resolved by force if its alert has returned at another edge. */
@@ -433,8 +452,12 @@ static struct incident *forced_at_peer(const struct global *g, const struct repo
         int64_t gap_ms =
             report_gap_ms(report, p->s.ends_wall_ms, began_ms - p->firing.episode.to_mono_ms);
 
-        if (was_forced(g, p) && !p->s.firing && report_continues_peer(g, report, p) &&
-            (!gap_ends_firings(g, i, gap_ms) || report_doubt_until_mono(g, p) > began_ms))
+        if (!was_forced(g, p) || p->s.firing)
+            continue;
+        if (!report_continues_peer(g, report, p))
+            continue;
+        /* M1: a firing outlasts a gap that is short or in doubt. */
+        if (!gap_ends_firings(g, i, gap_ms) || report_doubt_until_mono(g, p) > began_ms)
             return i;
     }
     return NULL;
@@ -464,15 +487,19 @@ static struct incident *forced_original(const struct global *g, const struct ded
     if (forced_alerts_match_exactly(previous, report))
         return previous;
     for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
-        if (same != report && is_first_report &&
-            (report->s.is_copy || stream_connected(same->stream) ||
-             stream_same_edge(same->stream, report->stream)) &&
-            same->holds_open && same->incident != NULL && same->incident->facts.shared.forced &&
-            is_same_firing(same->s.starts_wall_ms, report->s.starts_wall_ms)) {
-            /* M7: a peer may have received this report first, and opened an incident for it. */
-            forced_alerts_add(same->incident, report);
-            return same->incident;
-        }
+        if (same == report || !is_first_report)
+            continue;
+        /* R1: the last report of another edge may be stale if that edge is disconnected. */
+        if (!report->s.is_copy && !stream_connected(same->stream) &&
+            !stream_same_edge(same->stream, report->stream))
+            continue;
+        if (!same->holds_open || same->incident == NULL || !same->incident->facts.shared.forced)
+            continue;
+        if (!is_same_firing(same->s.starts_wall_ms, report->s.starts_wall_ms))
+            continue;
+        /* M7: a peer may have received this report first, and opened an incident for it. */
+        forced_alerts_add(same->incident, report);
+        return same->incident;
     }
     return NULL;
 }
@@ -573,10 +600,23 @@ static void note_missed_firing(struct global *g, struct report *report, struct o
 
     d->missed_fp = report->fp;
     recovery_schedule_missed(g, d);
-    if (i == NULL || !i->facts.resolved || i->facts.shared.forced || i->ended_site == NULL ||
-        d->mirror_generation > i->generation || !str_eq_c(report->s.reason, "explicit") ||
-        report->s.ends_wall_ms <= i->ended_wall_ms || pause_ms >= node_config(g)->reopen_window_ms)
+    if (i == NULL || !i->facts.resolved || i->facts.shared.forced)
         return;
+    /* It is unknown when the incident's last alert resolved, so the ends cannot be compared. */
+    if (i->ended_site == NULL)
+        return;
+    /* The firing may belong to a later generation that another node has opened. */
+    if (d->mirror_generation > i->generation)
+        return;
+    if (!str_eq_c(report->s.reason, "explicit"))
+        return;
+    /* The incident already lasts until the end of this firing. */
+    if (report->s.ends_wall_ms <= i->ended_wall_ms)
+        return;
+    /* The firing began too late to have reopened the incident. */
+    if (pause_ms >= node_config(g)->reopen_window_ms)
+        return;
+
     if (pause_ms > 0 && !report->s.gap_in_doubt && !incident_has_paged_or_acked(i, report) &&
         may_record_gap(g, i, report))
         ends_record(g, i,
@@ -617,10 +657,10 @@ static void note_stop(const struct global *g, struct report *report)
 
     if (report->incident != NULL && report->incident->facts.shared.forced && report->was_audible)
         report->stopped_mono_ms = report->incident->resolved_mono_ms;
-    else if (report->holds_open ? !report_suppressed(report)
-                                : report->was_audible || report->stopped_mono_ms > now_ms)
-        report->stopped_mono_ms =
-            report->holds_open ? 0 : max_i64(now_ms, report_doubt_until_mono(g, report));
+    else if (report->holds_open && !report_suppressed(report))
+        report->stopped_mono_ms = 0;
+    else if (!report->holds_open && (report->was_audible || report->stopped_mono_ms > now_ms))
+        report->stopped_mono_ms = max_i64(now_ms, report_doubt_until_mono(g, report));
     for (struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (p->stopped_mono_ms > now_ms)
             p->stopped_mono_ms = max_i64(now_ms, report_doubt_until_mono(g, p));
@@ -713,9 +753,14 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     struct incident *old = d->last, *i;
     struct subject subject;
 
-    if (!node_context(g)->started || old == NULL || old->facts.resolved || !d->mirror_open ||
-        d->mirror_generation <= old->generation)
+    if (!node_context(g)->started)
         return;
+    if (old == NULL || old->facts.resolved)
+        return;
+    /* No other node has a later generation open. */
+    if (!d->mirror_open || d->mirror_generation <= old->generation)
+        return;
+
     node_modules(g)->lifecycle->counts.superseded++;
     lifecycle_resolve(g, old, "superseded", "a later occurrence of the incident is open", STR_EMPTY,
                       out);
@@ -739,11 +784,19 @@ void incident_follow_key(struct global *g, struct dedup *d, struct str current_k
     struct incident *own = dedup_get(g, current_key)->last;
     struct report *report, *next;
 
-    if (!dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}) ||
-        !node_context(g)->started || own == NULL || own->facts.resolved ||
-        !generation_is_untouched(g, own) || TAILQ_EMPTY(&own->holding) ||
-        !generation_continues(g, d, TAILQ_FIRST(&own->holding)))
+    /* The link redirects later alerts. There is nothing to do if both keys are the same. */
+    if (!dedup_link(g, current_key, (struct str){d->key, DEDUP_KEY_N}))
         return;
+    if (!node_context(g)->started)
+        return;
+    if (own == NULL || own->facts.resolved)
+        return;
+    /* Keep an incident that someone has been notified of or has acted on. */
+    if (!generation_is_untouched(g, own))
+        return;
+    if (TAILQ_EMPTY(&own->holding) || !generation_continues(g, d, TAILQ_FIRST(&own->holding)))
+        return;
+
     lifecycle_resolve(g, own, "superseded",
                       "the alerts are part of an incident from before a configuration change",
                       STR_EMPTY, out);

@@ -45,6 +45,7 @@ static void restore_standings(const struct global *g, struct incident *i, struct
 /* Only the last episode of each alert is stored, so the gaps before them count as closed. */
 static void restore_activity(const struct global *g, struct incident *i)
 {
+    const struct shared_incident *shared = &i->facts.shared;
     int64_t began_ms = LONG_AGO_MS;
     struct report *report;
 
@@ -54,15 +55,14 @@ static void restore_activity(const struct global *g, struct incident *i)
             gaps_note_report(g, i, report);
         if (!report_is_bystander(report) && !report->suppression.spans_gap)
             began_ms = max_i64(began_ms, report->firing.episode.from_mono_ms);
-        report->gaps = (unsigned)min_i64(report->gaps, i->facts.shared.ends.gaps);
+        report->gaps = (unsigned)min_i64(report->gaps, shared->ends.gaps);
     }
     gaps_close(i, began_ms);
-    if (i->facts.resolved && !i->facts.shared.forced &&
-        incident_idle_since_mono(i) < i->resolved_mono_ms && i->ended_site == NULL)
+    if (i->facts.resolved && !shared->forced && incident_idle_since_mono(i) < i->resolved_mono_ms &&
+        i->ended_site == NULL)
         gaps_close(i, i->resolved_mono_ms);
-    i->refired_mono_ms = i->facts.shared.ends.at_wall_ms > 0
-                             ? past_wall_to_mono(g, i->facts.shared.ends.at_wall_ms)
-                             : node_now(g).mono_ms;
+    i->refired_mono_ms = shared->ends.at_wall_ms > 0 ? past_wall_to_mono(g, shared->ends.at_wall_ms)
+                                                     : node_now(g).mono_ms;
 }
 
 /* M2: an answer begins the wait of the firings that it leaves out, without a write of their rows.

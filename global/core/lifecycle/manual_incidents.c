@@ -114,10 +114,12 @@ void manual_incident_read_mirrored(const struct json_view *o, struct arena *a,
     struct str title = STR_EMPTY, summary = STR_EMPTY;
     struct labels labels;
 
-    if (JSON_GET(o, NULL, INTO_OBJECT("manual", &manual)) < 0 || manual == NULL ||
-        JSON_GET(manual, NULL, INTO("title", &title), INTO("summary", &summary),
-                 INTO_OBJECT("labels", &list)) < 0 ||
-        list == NULL || !labels_read_view(list, a, &labels) || !labels_are_manual(labels))
+    if (JSON_GET(o, NULL, INTO_OBJECT("manual", &manual)) < 0 || manual == NULL)
+        return;
+    if (JSON_GET(manual, NULL, INTO("title", &title), INTO("summary", &summary),
+                 INTO_OBJECT("labels", &list)) < 0)
+        return;
+    if (list == NULL || !labels_read_view(list, a, &labels) || !labels_are_manual(labels))
         return;
     free(remote->title);
     remote->title = xstrndup(title.p, title.n);

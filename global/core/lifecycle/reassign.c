@@ -74,15 +74,17 @@ void owner_apply_silences(const struct global *g, struct incident *i)
 
 void owner_changed(struct global *g, struct incident *i, struct str previous_team, struct out *out)
 {
-    if (!str_eq_c(previous_team, i->facts.shared.team_name))
+    const struct shared_incident *shared = &i->facts.shared;
+
+    if (!str_eq_c(previous_team, shared->team_name))
         incident_add_entry_once(
-            g, i, out, "owner", str_from(i->facts.shared.team_name),
+            g, i, out, "owner", str_from(shared->team_name),
             arena_fmt(out_arena(out), "previously owned by " STR_FMT ", %s node %s",
                       STR_ARG(previous_team),
-                      i->facts.shared.owner.run > 0 ? "reassigned manually on"
-                                                    : "moved by a configuration change on",
+                      shared->owner.run > 0 ? "reassigned manually on"
+                                            : "moved by a configuration change on",
                       facts_owner_node(&i->facts)),
-            arena_fmt(out_arena(out), "%lu/%s", i->facts.shared.owner.n, i->facts.shared.owner.by));
+            arena_fmt(out_arena(out), "%lu/%s", shared->owner.n, shared->owner.by));
     owner_apply_silences(g, i);
     lifecycle_bind(g, i);
     incident_log(i, out, "owner");
@@ -113,16 +115,24 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
 
-    if (i->facts.resolved || i->facts.shared.owner.config_hash == node_config(g)->ownership_hash ||
-        node_modules(g)->owners->agreed != node_config(g)->ownership_hash ||
-        pager_role(g, i) != PAGER_SELF)
+    if (i->facts.resolved)
+        return;
+    /* The owner has already been decided under this configuration. */
+    if (i->facts.shared.owner.config_hash == node_config(g)->ownership_hash)
+        return;
+    /* Wait until all live nodes have this configuration. */
+    if (node_modules(g)->owners->agreed != node_config(g)->ownership_hash)
+        return;
+    if (pager_role(g, i) != PAGER_SELF)
         return;
     owner = incident_expected_owner(g, i);
     if (!file_hashes_agree_for(g, i->team) || !file_hashes_agree_for(g, owner))
         return;
     i->facts.shared.owner.config_hash = node_config(g)->ownership_hash;
-    if (owner == NULL || str_eq_c(owner->name, i->facts.shared.team_name) ||
-        incident_assigned_team(g, i) != NULL)
+    if (owner == NULL || str_eq_c(owner->name, i->facts.shared.team_name))
+        return;
+    /* A team that a user has chosen takes precedence over the configuration. */
+    if (incident_assigned_team(g, i) != NULL)
         return;
     node_modules(g)->lifecycle->counts.owners_changed++;
     /* The assignee stays if only the configuration has moved the incident. */
@@ -131,15 +141,17 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
         incident_reset_position(g, i, false, out);
 }
 
-/* Returns whether all live nodes agree on the ownership configuration. A node that has just started
- * waits for the other nodes for up to one lease period, or until an edge, which reports the live
- * nodes, grants it paging duty. */
+/* Returns whether all live nodes agree on the ownership configuration. */
 static bool nodes_agree(const struct global *g)
 {
-    return node_config(g)->nodes_n <= 1 ||
-           ((node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS ||
-             duty_count(g) > 0 || pager_unreachable_node(g).n == 0) &&
-            node_status_configs_agree(g));
+    if (node_config(g)->nodes_n <= 1)
+        return true;
+    /* A node that has just started waits for the other nodes for up to one lease period, or until
+     * an edge, which reports the live nodes, grants it paging duty. */
+    if (node_now(g).mono_ms - node_context(g)->started_mono_ms < DUTY_LEASE_MS &&
+        duty_count(g) == 0 && pager_unreachable_node(g).n > 0)
+        return false;
+    return node_status_configs_agree(g);
 }
 
 /* Reviews the next incidents whose owner was decided under another configuration. */

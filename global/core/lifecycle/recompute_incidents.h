@@ -13,7 +13,7 @@ struct site;
  * node. */
 void incident_on_node_gone(struct global *g);
 /* Marks the open system incidents as changed after the silences have changed. They need this
- * because they have no members that would report a silence. */
+ * because they have no reports that a silence would change. */
 void incident_on_silences_changed(struct global *g);
 
 /* Reviews the site's open incidents after the node that pages for the site may have changed, for

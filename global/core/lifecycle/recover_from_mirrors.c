@@ -79,9 +79,13 @@ struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
                        d->last != NULL && !d->last->facts.resolved;
     struct incident *i;
 
-    if (!remote->facts.resolved || (d->generation >= remote->generation && !was_skipped) ||
-        !(may_still_fire || is_manual ||
-          (is_recent && sent_pages_await_resolved(g, &remote->facts.paged))))
+    if (!remote->facts.resolved)
+        return NULL;
+    if (d->generation >= remote->generation && !was_skipped)
+        return NULL;
+    /* Any other incident is needed now only if its resolved notification is still owed. */
+    if (!may_still_fire && !is_manual &&
+        !(is_recent && sent_pages_await_resolved(g, &remote->facts.paged)))
         return NULL;
     i = recover(g, d, remote, remote->resolved_wall_ms, out);
     i->history_only = is_manual && !is_recent;

@@ -5,8 +5,7 @@
 #include "common/base/err.h"
 #include "global/core/incident/incident.h"
 
-/* Sets d->recipients. Fails if the request would page no one, or if a global node would misread it.
- */
+/* Sets d->recipients. Fails if the request would page no one or a global node would misread it. */
 MUST_CHECK int request_check(const struct global *g, const struct incident *i,
                              struct incident_action *d, struct err *err);
 /* Checks a manual incident as if it were being reassigned to its recipient. */

@@ -154,6 +154,8 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
 {
     struct report *report, *next;
 
+    REQUIRE(node_violations(g), i->facts.resolved);
+
     TAILQ_FOREACH_SAFE (report, &i->reports, incident_link, next) {
         incident_remove_report(report);
         if (report_is_tombstone(g, report))

@@ -110,6 +110,8 @@ static bool has_concerned_anyone(const struct incident *i)
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,
                             const struct report *report)
 {
+    REQUIRE(node_violations(g), i->facts.resolved);
+
     if (!standing_is_suppressed(report) || !has_concerned_anyone(i) || has_older_peer(g))
         return false;
     if (report->incident != i || report_is_bystander(report))

@@ -31,7 +31,7 @@
 #define CREATION_ID "created"
 
 struct incident_write {
-    struct pending_write write; /* Must be the first report. */
+    struct pending_write write; /* Must be the first member. */
     char incident[INCIDENT_ID_N + 1];
     char id[sizeof(((struct ack *)0)->id)]; /* ID of the acknowledgement or the action, or "". */
     char asker[IDENTITY_NAME_MAX + 1];      /* The node that waits for this node's confirmation. */
@@ -215,19 +215,21 @@ static bool is_alone(const struct global *g, struct str winner)
            (winner.n == 0 || str_eq_c(winner, node_name(g)));
 }
 
-/* Returns the node that confirms a write. An incident whose alerts are suppressed has no paging
- * node, so this node confirms the write if it has paging duty for the incident's first site. During
- * a gap, the site of the last resolve counts. */
+/* Returns the node that confirms a write, which is normally the paging node. */
 static enum pager confirming_node(const struct global *g, const struct incident *i, struct str *ret)
 {
     enum pager who = escalate_pager(g, i, ret);
 
+    /* During a gap, the site of the last resolve counts. */
     if (incident_is_in_gap(g, i) && i->ended_site != NULL && i->ended_site->duty)
         return PAGER_SELF;
-    return who == PAGER_NONE && i->firing_sites.n > 0 && i->firing_sites.v[0].site->duty &&
-                   incident_gate(g, i) == GATE_ALERTS_SUPPRESSED
-               ? PAGER_SELF
-               : who;
+    if (who != PAGER_NONE)
+        return who;
+    /* An incident whose alerts are suppressed has no paging node, so its first site counts. */
+    if (i->firing_sites.n > 0 && i->firing_sites.v[0].site->duty &&
+        incident_gate(g, i) == GATE_ALERTS_SUPPRESSED)
+        return PAGER_SELF;
+    return PAGER_NONE;
 }
 
 /* I4: returns whether a node that this node cannot reach may be paging the incident. It may have
@@ -254,11 +256,8 @@ static bool may_page_beyond_partition(const struct global *g, const struct incid
     return false;
 }
 
-/* Returns whether the ack has reached the edges from which the next paging node would learn of it.
- * These are the edges that grant this node paging duty, so the result is false if the duty has
- * moved to another node. At least one edge must have the ack, even if none is connected yet after a
- * start, because the ack would otherwise be lost with this node's database. A manual incident
- * needs no paging duty, and its mirror goes to every edge. */
+/* I4: returns whether the ack has reached the edges from which the next paging node would learn of
+ * it. These are the edges that grant this node paging duty. */
 static bool is_replicated(const struct global *g, const struct incident *i)
 {
     struct str winner;
@@ -266,10 +265,20 @@ static bool is_replicated(const struct global *g, const struct incident *i)
 
     if (i->system != NULL && system_alert_local(i->system))
         return true; /* A local system incident is not replicated. */
-    return mirror_confirmed_by_any_edge(g, incident_id(i)) &&
-           (is_alone(g, winner) ||
-            (who == PAGER_SELF && (duty_count(g) > 0 || system_alert_is_manual(i->system)) &&
-             mirror_confirmed(g, incident_id(i)) && !may_page_beyond_partition(g, i)));
+    /* At least one edge must have the ack, even if none is connected yet after a start, because the
+     * ack would otherwise be lost with this node's database. */
+    if (!mirror_confirmed_by_any_edge(g, incident_id(i)))
+        return false;
+    if (is_alone(g, winner))
+        return true;
+    if (who != PAGER_SELF)
+        return false;
+    /* Only a manual incident needs no paging duty. Its mirror goes to every edge. */
+    if (duty_count(g) == 0 && !system_alert_is_manual(i->system))
+        return false;
+    if (!mirror_confirmed(g, incident_id(i)))
+        return false;
+    return !may_page_beyond_partition(g, i);
 }
 
 /* Asks the other nodes for a confirmation, once. Returns false if none of them can be asked. */
@@ -330,6 +339,7 @@ static enum write_outcome ack_confirmed(struct global *g, struct pending_write *
     struct incident_write *w = (struct incident_write *)write;
     const struct incident *i = incident_of(g, write);
 
+    /* Skip the full check while an edge is fetching, unless the peers have yet to be asked. */
     if (!late && !w->confirmed && (w->was_paging_node || w->asked) && awaits_edge(g, w))
         return WRITE_WAITING;
     enum propagation propagation = i != NULL ? ack_propagation_status(g, i) : PROPAGATION_COMPLETE;
@@ -337,9 +347,16 @@ static enum write_outcome ack_confirmed(struct global *g, struct pending_write *
     if (w->confirmed)
         OUT_LOG(out, LOG_DEBUG, "api", "acknowledgement confirmed by the paging node",
                 KV("incident", str_from(w->incident)));
-    if (propagation != PROPAGATION_PENDING && (w->confirmed || (i != NULL && is_replicated(g, i))))
-        return propagation == PROPAGATION_COMPLETE ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
-    return late || !may_be_confirmed(g, w, i) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+    if (propagation != PROPAGATION_PENDING &&
+        (w->confirmed || (i != NULL && is_replicated(g, i)))) {
+        /* A silent site that lacks the ack may keep paging on standby. */
+        if (propagation == PROPAGATION_CUT_OFF)
+            return WRITE_IN_TRANSIT;
+        return WRITE_CONFIRMED;
+    }
+    if (late || !may_be_confirmed(g, w, i))
+        return WRITE_IN_TRANSIT;
+    return WRITE_WAITING;
 }
 
 static const struct pending_write_ops ack_request_ops = {.confirmed = ack_confirmed,
@@ -391,7 +408,7 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 /* ---- requests that wait for the acknowledgements of a digest to be confirmed ---- */
 
 struct acks_write {
-    struct pending_write write; /* Must be the first report. */
+    struct pending_write write; /* Must be the first member. */
     struct ack_counts counts;
     acks_answer_fn answer;
     bool checked;    /* Each ack has been checked once, which asks the paging node if necessary. */
@@ -547,7 +564,11 @@ static bool is_confirmed_here(const struct global *g, const struct incident_writ
         return i != NULL && m != NULL && !m->pending;
     if (i != NULL && action_is_stored(g, i, str_from(w->id)))
         return is_effective_locally(g, i);
-    return a != NULL && !a->revoked && m != NULL && !m->pending && is_replicated(g, i);
+    if (a == NULL || a->revoked)
+        return false;
+    if (m == NULL || m->pending)
+        return false;
+    return is_replicated(g, i);
 }
 
 /* Replies to the asking node once the change is confirmed. There is no negative reply, so the
