@@ -65,7 +65,7 @@ void tracked_page_store(const struct followup_message *p, struct out *out)
     out_put(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id), json_end(&w));
 }
 
-void tracked_page_mark_sent(struct followup_message *p, struct now now, struct out *out)
+void tracked_page_record_sent(struct followup_message *p, struct now now, struct out *out)
 {
     if (p->event == NOTICE_REOPENED) {
         bool is_answered = answers_stop_run(&p->incident->facts.shared);

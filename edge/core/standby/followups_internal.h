@@ -84,7 +84,7 @@ void tracked_page_store(const struct followup_message *p, struct out *out);
 /* Adds the incident's firing alerts to the list of alerts in the page's follow-ups. */
 void tracked_page_add_alerts(const struct edge *e, struct followup_message *p);
 /* Records that the receiver has received the follow-up p->event, or may have received it. */
-void tracked_page_mark_sent(struct followup_message *p, struct now now, struct out *out);
+void tracked_page_record_sent(struct followup_message *p, struct now now, struct out *out);
 
 /* ---- followups_content.c ---- */
 

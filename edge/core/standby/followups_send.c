@@ -21,7 +21,7 @@ static void complete_followup(struct standby *s, struct followup_message *p, str
     if (p->event == NOTICE_REPLACED)
         tracked_page_drop(&s->followups, p, out);
     else
-        tracked_page_mark_sent(p, now, out);
+        tracked_page_record_sent(p, now, out);
 }
 
 static bool is_expired(void *e UNUSED, const struct outbox_message *m, struct now now)
@@ -190,7 +190,7 @@ static void schedule(struct standby *s, const struct decide_input *in, struct fo
         return;
     if (attempt_may_have_arrived(&p->outgoing.attempt) &&
         (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && !in->facts->resolved))) {
-        tracked_page_mark_sent(p, now, out);
+        tracked_page_record_sent(p, now, out);
         next = decide_followup(in, p->fact);
     }
     outbox_cancel(&s->followups.outbox, &p->outgoing, out);
