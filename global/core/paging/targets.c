@@ -333,7 +333,7 @@ struct planned_pages targets_plan(struct contacts targets, struct arena *a)
     struct planned_pages pages = {.n = 0};
 
     pages.v = ARENA_ARRAY(a, struct planned_page, targets.n + 1);
-    for (size_t n = 0; n < targets.n && pages.n < INCIDENT_MARKS_MAX; n++) {
+    for (size_t n = 0; n < targets.n && pages.n < INCIDENT_STEP_PAGES_MAX; n++) {
         const struct contact *t = &targets.v[n], *first = targets.v;
         struct str target = arena_str(a, t->target), user = t->user;
 
