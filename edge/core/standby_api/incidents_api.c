@@ -22,7 +22,7 @@
 
 #define PATH "/api/v1/incidents"
 #define PREFIX_MIN 6
-#define MEMBERS_SHOWN_MAX 100
+#define ALERTS_SHOWN_MAX 100
 
 /* Returns the open incident whose standby ID or global ID starts with `id`, or NULL if there is no
  * match, the prefix is ambiguous, or it is shorter than PREFIX_MIN. */
@@ -358,7 +358,7 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
 
         if (m == NULL || !alert_fires_for_paging(m) ||
             (f != NULL && (f->covered || f->covered_separately)) != covered ||
-            (*all)++ >= MEMBERS_SHOWN_MAX)
+            (*all)++ >= ALERTS_SHOWN_MAX)
             continue;
         json_open_object(w);
         JSON_PUT(w, KV("site", edge_config(e)->federation->site), KV("state", STR("firing")),
@@ -372,8 +372,8 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
     }
 }
 
-static void write_members(struct edge *e, const struct standby_incident *i, struct now now,
-                          struct json_writer *w)
+static void write_alert_list(struct edge *e, const struct standby_incident *i, struct now now,
+                             struct json_writer *w)
 {
     size_t all = 0;
 
@@ -383,7 +383,7 @@ static void write_members(struct edge *e, const struct standby_incident *i, stru
     write_alerts(e, i, &i->suppressed, false, &all, now, w);
     write_alerts(e, i, &i->suppressed, true, &all, now, w);
     json_close_array(w);
-    json_put_u64(w, "members_left_out", all > MEMBERS_SHOWN_MAX ? all - MEMBERS_SHOWN_MAX : 0);
+    json_put_u64(w, "members_left_out", all > ALERTS_SHOWN_MAX ? all - ALERTS_SHOWN_MAX : 0);
 }
 
 struct timeline_entry {
@@ -521,7 +521,7 @@ static void show_incident(struct edge *e, const struct standby *s, const struct 
 
     json_key(w, "incident");
     standby_incident_view(e, i, now, w);
-    write_members(e, i, now, w);
+    write_alert_list(e, i, now, w);
     write_timeline(w, &edge_config(e)->federation->standby, i, now, out_arena(out));
     if (s->on)
         write_escalation(e, i, now, w, out_arena(out));
