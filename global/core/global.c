@@ -737,7 +737,7 @@ static void free_global(struct engine *e)
 
 static uint64_t digest(const struct engine *e)
 {
-    /* The engine is the first report of struct global. */
+    /* The engine is the first member of struct global. */
     return global_digest((const struct global *)(const void *)e);
 }
 

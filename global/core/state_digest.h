@@ -1,4 +1,4 @@
-/* Computes a hash of the node's streams, members, mirrors and incidents, for engine_digest. */
+/* Computes a hash of the node's streams, reports, mirrors and incidents, for engine_digest. */
 #pragma once
 
 #include "common/base/base.h"
@@ -6,5 +6,5 @@
 struct global;
 
 uint64_t global_digest(const struct global *g);
-/* Returns a hash of only the streams and their members. */
+/* Returns a hash of only the streams and their reports. */
 uint64_t global_digest_alerts(const struct global *g);

@@ -6,8 +6,8 @@
  *         JSON_FIELD(struct step_page, "target", target),
  *         JSON_FIELD(struct step_page, "done", done, .optional = true),
  *     };
- *     JSON_PUT_FIELDS(w, fields, mark);
- *     if (JSON_GET_FIELDS(o, fields, mark, err) < 0) …
+ *     JSON_PUT_FIELDS(w, fields, page);
+ *     if (JSON_GET_FIELDS(o, fields, page, err) < 0) …
  *
  *     if (JSON_GET(o, err, INTO("epoch", &epoch), INTO("lane", &lane)) < 0) …
  *

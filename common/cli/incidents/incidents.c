@@ -183,9 +183,9 @@ static void drop_details(struct json_object *o)
     }
 }
 
-/* Removes duplicate members so that each alert is shown once. The API returns one member for each
- * edge that reports the alert. */
-static void drop_duplicate_members(struct json_object *o)
+/* Removes duplicate reports so that each alert is shown once. The API's list "members" has one
+ * report for each edge that has the alert. */
+static void drop_duplicate_reports(struct json_object *o)
 {
     struct json_object *members = am_list_of(o, "members");
 
@@ -212,7 +212,7 @@ static void print_incident(struct json_object *response)
 {
     struct json_object *o = objects_unwrap(response, "incident");
 
-    drop_duplicate_members(o);
+    drop_duplicate_reports(o);
     drop_details(o);
     complete_title(o);
     incident_print_status(o);

@@ -60,8 +60,8 @@ enum ledger_verdict {
      * time the alert starts or stops firing. */
     LEDGER_SUPPRESSED,
     /* ---- Global node verdicts ---- */
-    /* A row from an edge changed an incident member. Sets site, fp, stream, epoch, seq, incident
-     * and cause (firing, resolved …). */
+    /* A row from an edge changed the report of an alert. Sets site, fp, stream, epoch, seq,
+     * incident and cause (firing, resolved …). */
     LEDGER_APPLIED,
     /* A row from an edge had no effect because it was replayed, reordered or resent. Sets stream,
      * epoch and seq. */

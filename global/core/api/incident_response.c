@@ -245,6 +245,7 @@ static void add_reports(struct json_writer *w, const struct global *g, const str
             room[n] = REPORTS_SHOWN_MAX - shown;
         shown += room[n];
     }
+    /* The API, the metrics and the log call the reports "members". */
     json_key_array(w, "members");
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         if (room[relevance_of(report)] == 0 || is_duplicate(report))

@@ -114,7 +114,7 @@ static int64_t changed_wall_ms(const struct global *g, const struct incident *i)
     return latest;
 }
 
-/* Writes the groups, and the reports of the group `wanted` that need a response. */
+/* Writes the groups, and the incidents in the group `wanted` that need a response. */
 static int put_grouped(struct json_writer *w, struct global *g, const struct engine_request *r,
                        struct str by, struct str wanted, struct err *err)
 {

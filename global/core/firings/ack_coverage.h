@@ -5,10 +5,10 @@
  * firings of the same alerts. An ack without such a record covers every alert, and so does any ack
  * if the rule sets `ack_covers: incident`.
  *
- * Alerts that no ack covers are collected for NEW_ALERTS_WAIT_MS. Then `decide` starts a
- * new run, unless the previous run for new alerts was too recent. That run may page the user who
- * acknowledged before the policy restarts (M4). Once the new alerts have resolved,
- * an ack from an earlier run applies again. */
+ * Alerts that no ack covers are collected for the delay of the policy's leading `wait` step, or
+ * else for NEW_ALERTS_WAIT_MS. Then `decide` starts a new run, as soon as the spacing of such runs
+ * allows it (M2). That run may first page the user who acknowledged (M4). Once the new alerts have
+ * resolved, an ack from an earlier run applies again. */
 #pragma once
 
 #include "common/core/escalation/decide/decide.h"
@@ -50,8 +50,8 @@ bool ack_coverage_is_complete(const struct incident *i);
  * report counts once. */
 size_t ack_coverage_uncovered_count(const struct incident *i);
 
-/* Transfers the state of report `report` to the given episode of stream `heir`, which continues the
- * same alert. If `report` was acknowledged or paged for, that episode counts as acknowledged or
- * paged for too. Called just before the stream of `report` is evicted. */
+/* Transfers the state of `report` to the given episode of stream `heir`, which continues the same
+ * alert. If `report` was acknowledged or paged for, that episode counts as acknowledged or paged
+ * for too. Called just before the stream of `report` is evicted. */
 void incident_on_heir(struct global *g, struct report *report, const struct stream *heir,
                       uint64_t epoch, uint64_t episode);

@@ -3,7 +3,7 @@
  * The gaps of an incident are numbered, and each answer and message records how many preceded it.
  * An acknowledgement from before a gap lasts for one more reopen_window (R6). If the resolved
  * notification was due during the gap, all earlier firings have ended (M1), and so has the
- * acknowledgement. */
+ * acknowledgement. Neither rule ends a snooze, or applies with `ack_covers: incident`. */
 #pragma once
 
 #include "global/core/incident/incident.h"

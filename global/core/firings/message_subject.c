@@ -101,8 +101,7 @@ static void rank_site(const struct incident *i, const struct report *report, enu
         ranks[site - i->sites.v] |= BIT(rank);
 }
 
-/* A site without reports has had alerts that have since resolved, or moved to the next generation.
- */
+/* If a site has no reports, its alerts have resolved or moved to the next generation. */
 static enum rank first_rank(const struct incident *i, unsigned ranks)
 {
     if (ranks == 0)

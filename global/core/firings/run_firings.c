@@ -49,7 +49,7 @@ static int64_t named_until_mono(const struct global *g, const struct incident *i
     return until_ms;
 }
 
-/* The page to a new assignee can precede their run, and is then only among the marks. */
+/* The page to a new assignee can precede their run, and is then only among the step pages. */
 static bool run_has_paged(const struct incident *i)
 {
     VEC_EACH (&i->facts.step_pages, const struct step_page, page) {

@@ -26,7 +26,7 @@ void safety_net_free(struct global *g);
 
 /* Finds the open alarms. Call it after the incidents have been restored. */
 void safety_net_start(struct global *g);
-/* Checks the next members if a check is due. Returns the next wake-up time (monotonic). */
+/* Checks the next reports if a check is due. Returns the next wake-up time (monotonic). */
 int64_t safety_net_run(struct global *g, struct out *out);
 
 void safety_net_findings(const struct global *g, struct findings *f);

@@ -1,5 +1,4 @@
-/* Helpers for the acknowledgements of an incident. lifecycle/acknowledge.h applies their effects.
- */
+/* Helpers for an incident's acknowledgements. lifecycle/acknowledge.h applies their effects. */
 #pragma once
 
 #include "common/base/str.h"

@@ -31,6 +31,7 @@ uint64_t actions_next_number(struct global *g)
     return ++state_of(g)->last_number;
 }
 
+/* The stored and transmitted name of a run is "lap". */
 static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "id", id),
     JSON_FIELD(struct incident_action, "what", what),

@@ -5,8 +5,8 @@
  * Any node can accept an action, and it is replicated to all nodes.
  *
  * Each node publishes all actions that it knows for an incident in one mirror named "deeds/ID",
- * which is stored and replicated like the incident's own mirror (replication/mirrors.h). Merging
- * two such mirrors takes the union of their actions. */
+ * which is stored and replicated like the incident's own mirror (replication/mirrors.h). A merge
+ * combines the actions by ID, and a flag that is set stays set. A full list drops an old action. */
 #pragma once
 
 #include "common/base/str.h"

@@ -9,13 +9,13 @@ struct report;
 struct site;
 
 void firing_index_set(struct incident *i, struct report *report, bool held);
-/* Updates the incident's hashes. Call it after changing m->covered. */
+/* Updates the incident's hashes. Call it after changing report->covered. */
 void firing_index_rehash(struct incident *i, struct report *report);
 
 /* Returns the site's first report that holds the incident open, or NULL if there is none. */
 const struct report *firing_index_first(const struct incident *i, const struct site *site);
 /* Returns the next report of the same site that holds the incident open, or NULL. */
 const struct report *firing_index_next(const struct report *report);
-/* Like firing_index_next, but skips the following reports of the report's edge group. Reports are
- * not sorted by group, so a group can occur again later. */
+/* Like firing_index_next, but skips the following reports from the same edge group. Reports are not
+ * sorted by group, so a group can occur again later. */
 const struct report *firing_index_next_group(const struct report *report);

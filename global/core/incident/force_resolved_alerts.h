@@ -1,8 +1,8 @@
 /* Records the alerts that were firing when a user resolved an incident by force. The incident stays
  * resolved for these alerts, even if a node that was restored from a backup reports them as new.
  *
- * Positions in the edges' streams (sites/stream_cursor_snapshot.h) do not survive a restore, so
- * these alerts are also identified by their site, labels and startsAt. */
+ * Positions in the edges' streams (escalation/stream_cursor_snapshot.h) do not survive a restore,
+ * so these alerts are also identified by their site, labels and startsAt. */
 #pragma once
 
 #include "common/base/json/json.h"

@@ -1,7 +1,8 @@
 /* Finds the gaps of an incident, in which none of its alerts was firing (rule M1).
  *
  * The incident keeps the union of its ended episodes, so the gaps do not depend on the order in
- * which reports arrive. A gap is closed once its consequences have been recorded (ends.h). */
+ * which reports arrive. A gap is closed once its consequences have been recorded
+ * (firings/ends.h). */
 #pragma once
 
 #include "global/core/sites/episodes.h"

@@ -2,30 +2,31 @@
  * its state.
  *
  * Alerts from all sites belong to the same incident if they have the same dedup key, which is a
- * hash of the owning team, the rule and the values of the rule's labels. Successive incidents with
- * the same key are called generations.
+ * hash of the owning team, the rule and the values of the rule's labels. The key of a per-site rule
+ * includes the site, and that of a rule without deduplication also includes the alert (grouping.c).
+ * Successive incidents with the same key are called generations.
  *
  *   opened ──▶ triggered ─────────────── ack ──────────────▶ acknowledged
  *               │      ▲                                      │       │
- *               │      └─ unack, ack_timeout, new alerts, or ─┘       │
- *               │         firing again for reopen_window              │
+ *               │      └─ the ack ends, or a run begins ──────┘       │
+ *               │         for new alerts                              │
  *               └─ no alert fires, or forced ──────▶ resolved ◀───────┘
  *
- * If an alert with the same key fires within reopen_window, a resolved incident reopens at its
- * escalation step. After that window, or if a user resolved the incident by force, the alert opens
- * the next generation.
+ * If an unsuppressed alert with the same key fires within reopen_window, a resolved incident
+ * reopens. Its run and its acks continue, unless the resolved notification was due in the gap
+ * (firings/ends.h). In that case, a new run begins at the first step for the unanswered firings.
+ * After the window, or after a forced resolve, a new firing opens the next generation.
  *
  * The state is always derived from the incident's data, and transitions are never queued. An
- * incident resolves with its last unsuppressed alert (standing.h), and is acknowledged if it has an
- * ack that is not revoked. New alerts that no ack covers make it triggered again from the time they
- * are paged until they resolve (ack_coverage.h).
+ * incident resolves with its last unsuppressed alert (standing.h). It is acknowledged if it has an
+ * ack that is not revoked, and either that ack has ended the current run or no new alerts are
+ * firing (firings/ack_coverage.h). Rule R6 in docs/guarantees/rules.md lists when an ack ends.
  *
- * The escalation position (run, phase, round, step) is the last step that any node has claimed.
- * Phase 0 is the owning team's policy, and phase 1 is root's policy. A new run begins whenever the
- * policy restarts. Round numbers keep increasing across runs, so that every page has a unique key.
- * The position determines what is due next (paging/reconcile.h), and is replicated in the
- * incident's mirror (lifecycle/incident_mirror.c). The marks list the pages of the current step,
- * and whether each was accepted. */
+ * The escalation position (run, phase, round, step) is the latest claimed step that this node
+ * knows. Phase 0 is the owning team's policy, and phase 1 is the root team's policy. The position,
+ * the step pages and the acks are among the incident's facts, which are replicated in its mirror
+ * (lifecycle/incident_mirror.c). `decide` derives what is due next from the facts, the alerts and
+ * the policy (paging/reconcile.h). */
 #pragma once
 
 #include "common/base/heap.h"
@@ -76,7 +77,7 @@ struct incident_inhibition {
     /* The next step waits until this time for the first page of a source. 0 if it does not wait. */
     int64_t wait_until_mono_ms;
     int64_t source_mono_ms; /* When the incident last resolved as an active source, or 0. */
-    bool was_source;        /* `source_mono_ms` is set. Unlike the other reports, this is stored. */
+    bool was_source;        /* `source_mono_ms` is set. Unlike the other members, this is stored. */
     int64_t acked_mono_ms;  /* When the incident was last seen to be acknowledged. */
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };

@@ -195,7 +195,7 @@ static void split_object(struct splitter *s)
             split_alerts(s);
         else
             end_piece(s, read_value(s), ALL_SITES);
-        if (s->pieces.n == 2) /* The first report is "abridged". */
+        if (s->pieces.n == 2) /* The first member is "abridged". */
             end_piece(s, STR(PARTIAL_MEMBER), ALL_SITES);
     }
     end_piece(s, STR("}"), ALL_SITES);

@@ -1,7 +1,8 @@
 /* Determines an incident's urgency from its rule, its team's support hours and the current time.
  *
  * Urgency is neither stored nor replicated. Every node computes it when it is needed, so it follows
- * a reload, a reassignment and the clock without any event. */
+ * a reload, a reassignment and the clock without any event. Only a user's request to raise the
+ * urgency is recorded, as an action. */
 #pragma once
 
 #include "common/base/base.h"

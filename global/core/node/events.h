@@ -30,8 +30,8 @@ enum report_change {
     REPORT_OPENED,
     /* The stream reports the alert as resolved. This may be the first report of the alert. */
     REPORT_RESOLVED,
-    REPORT_REFRESHED,    /* A newer row has the same state, but its strings may have changed. */
-    REPORT_SUPPRESSED,   /* The firing alert became suppressed. m->s.suppressed has the cause. */
+    REPORT_REFRESHED,  /* A newer row has the same state, but its strings may have changed. */
+    REPORT_SUPPRESSED, /* The firing alert became suppressed. report->s.suppressed has the cause. */
     REPORT_UNSUPPRESSED, /* The firing alert stopped being suppressed. */
     /* `holds_open` became false, although the report's stream has not reported a
      * resolution. */

@@ -11,7 +11,7 @@ enum global_row {
     GLOBAL_ROW_META = 1,    /* Data about the node itself, such as its identity and counters. */
     GLOBAL_ROW_SITE = 2,    /* A site that has contacted this node. */
     GLOBAL_ROW_STREAM = 3,  /* A stream, with its edge, epoch, cursor and live window. */
-    GLOBAL_ROW_REPORT = 4,  /* The state of one alert as one stream reports it. */
+    GLOBAL_ROW_REPORT = 4,  /* One alert according to one stream. The format calls it MEMBER. */
     GLOBAL_ROW_MIRROR = 5,  /* A mirror from this node or another node. */
     GLOBAL_ROW_MONITOR = 8, /* The time of a monitor's last heartbeat. */
     /* This kind and all higher ones belong to incidents. */

@@ -1,5 +1,4 @@
-/* Finds the message that an answer is for, and decides whether the answer still applies (rule M3).
- */
+/* Finds the message that an answer is for, and decides whether the answer still applies (M3). */
 #pragma once
 
 #include "global/core/incident/incident.h"

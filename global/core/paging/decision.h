@@ -1,5 +1,4 @@
-/* Gathers the input of `decide` for an incident, and calls it. Nothing here changes the incident.
- */
+/* Gathers the input of `decide` for an incident, and calls it. The incident is not changed. */
 #pragma once
 
 #include "common/core/escalation/decide/decide.h"

@@ -1,4 +1,4 @@
-/* Records the providers' reports on the pages that they had accepted. */
+/* Records the providers' delivery reports on the pages that they had accepted. */
 #pragma once
 
 #include "common/base/str.h"
@@ -10,7 +10,7 @@ struct out;
 /* A provider's report that a page was not delivered. */
 struct undelivered {
     char incident[25]; /* ID of the incident, or of the digest that carried several pages. */
-    char target[257], reason[65]; /* Target and reason of the page's mark. */
+    char target[257], reason[65]; /* Target and reason of the step page. */
     char page[33];                /* The page's deduplication key. */
     char why[161];
     bool rang; /* The call was placed. Only older releases read this field. */

@@ -10,7 +10,7 @@
 
 #define PURPOSE STR("tocsin page address")
 /* The handle follows the address's last terminator (pinned_destination.c) and this character. */
-#define HANDLE_MARK '\x1e'
+#define HANDLE_SEPARATOR '\x1e'
 
 _Static_assert(STORED_ADDRESS_MAX == 2 * PAGE_ADDRESS_MAX, "an encrypted address must fit");
 
@@ -48,7 +48,7 @@ static struct str stored_text(const struct global *g, const struct sent_page *p,
 
 static size_t address_length(struct str text)
 {
-    return str_ends(text, STR("\x1f")) ? text.n : str_find_char(text, HANDLE_MARK);
+    return str_ends(text, STR("\x1f")) ? text.n : str_find_char(text, HANDLE_SEPARATOR);
 }
 
 struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a)
@@ -73,8 +73,9 @@ void service_page_set_handle(const struct global *g, struct sent_page *p, struct
     if (handle.n == 0)
         return;
     address = service_page_address(g, p, a);
-    set_address(g, p,
-                arena_fmt(a, STR_FMT "%c" STR_FMT, STR_ARG(address), HANDLE_MARK, STR_ARG(handle)));
+    set_address(
+        g, p,
+        arena_fmt(a, STR_FMT "%c" STR_FMT, STR_ARG(address), HANDLE_SEPARATOR, STR_ARG(handle)));
 }
 
 /* ---- repeating an open page ---- */

@@ -1,5 +1,6 @@
-/* Parts of the text of a "paged" timeline entry. Reports recognize them in the entries of all
- * nodes, including nodes of other releases, so they must not be reworded. */
+/* Parts of the text of a "paged" timeline entry. The code in report/ and postmortem/ recognizes
+ * them in the entries of all nodes, including nodes of other releases, so they must not be
+ * reworded. */
 #pragma once
 
 #define PAGE_REMARK_LOW_URGENCY ", low urgency"

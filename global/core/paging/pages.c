@@ -114,7 +114,7 @@ static void reset_step_pages(const struct global *g, struct incident *i, struct 
 }
 
 /* Cancels the retries for email recipients that the mail server deferred, including those from
- * earlier steps. The affected marks become pending again, so the email is resent if paging
+ * earlier steps. The affected step pages become pending again, so the email is resent if paging
  * resumes. */
 static void cancel_mail_retries(struct global *g, struct incident *i, struct out *out)
 {
@@ -218,7 +218,7 @@ static void make_page(struct global *g, struct incident *i, struct step_page *st
                 request != NULL && i->system != NULL ? request->received_mono_ms : 0);
     int64_t at = node_now(g).mono_ms;
 
-    /* Another node created the mark and is probably sending this page, so wait to avoid a
+    /* Another node created the step page and is probably sending it, so wait to avoid a
      * duplicate. */
     if (!step_page->own && i->claim == CLAIM_OTHER)
         at = max_i64(at, max_i64(known_ms, step_page->due_mono_ms) + PAGE_TAKEOVER_WAIT_MS);
@@ -234,7 +234,7 @@ static void make_page(struct global *g, struct incident *i, struct step_page *st
     outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
     p->outgoing.duplicate_cause = duplicate_cause_of(g, i, step_page);
     page_key(g, i, step_page, integration, a, p->dedup_key);
-    /* M8: the same page was canceled in flight, together with its mark. */
+    /* M8: the same page was canceled in flight, together with its step page. */
     if (p->outgoing.duplicate_cause[0] == '\0' && step_page_is_untried(step_page) &&
         key_was_sent(i, p->dedup_key))
         p->outgoing.duplicate_cause = "ambiguous_send";
@@ -375,8 +375,7 @@ static bool is_too_urgent(const struct global *g, const struct incident *i, cons
            (to->is_call || !target_suits_low_urgency(node_config(g), str_from(target)));
 }
 
-/* Finishes a mark whose remaining integrations are reserved for high urgency.
- */
+/* Finishes a step page whose remaining integrations are reserved for high urgency. */
 static void skip_calls(struct global *g, struct incident *i, struct step_page *step_page,
                        struct out *out)
 {
@@ -411,7 +410,7 @@ static void make_pages(struct global *g, struct incident *i, struct step_page *s
 }
 
 /* This function is idempotent and may be called at any time, because the required pages are derived
- * from the marks, and a mark that already has pages gets no more. */
+ * from the step pages, and a step page that is already in the outbox is not added again. */
 void pages_review(struct global *g, struct incident *i, struct out *out)
 {
     enum pager who;

@@ -1,23 +1,23 @@
-/* Sends this node's pages. For each pending mark, this module creates and owns one
- * struct page per integration of the mark's receiver.
+/* Sends this node's pages. For each pending step page (facts/step_pages.h), this module creates and
+ * owns one struct page per integration of the target's receiver.
  *
- *   owed ──▶ due ──▶ waiting ──▶ in flight ──▶ accepted    the mark is done
+ *   owed ──▶ due ──▶ waiting ──▶ in flight ──▶ accepted    the step page is done
  *             ▲                    │    │
- *             └── after a backoff ─┘    └────▶ given up    the mark has failed
+ *             └── after a backoff ─┘    └────▶ given up    the step page has failed
  *
- *   owed       the step is claimed, and the target has a mark but no page yet (pages_review)
- *   due        this node has paging duty, and no other node is preferred
+ *   owed       the step is claimed, and the step page has no struct page yet (pages_review)
+ *   due        this node may send (paging_node_selection.h), and waits for no other node
  *   waiting    for the claim to be stored (with a timeout), for the recipient's next digest,
  *              and for a send slot
  *   in flight  the request has been sent, and the response determines the next state
  *
- * A page is dropped in any state if the incident is acknowledged, resolved or suppressed, or if
- * the next step supersedes it. Pages for unanswered responder requests survive an
- * acknowledgement.
+ * A page is dropped if the incident is acknowledged, resolved or suppressed, or if the next step
+ * does not carry it over. The pages of open requests survive an acknowledgement, a suppression and
+ * a new step.
  *
- * Pages are not stored. After a restart, they are recreated from the marks. A page that may have
- * been sent before is marked as a possible duplicate. See common/core/notify/outbox.h for how
- * messages are sent. */
+ * Only the step pages are stored, and the pages are recreated from them after a restart. A page
+ * that may have been sent before is marked as a possible duplicate. See common/core/notify/outbox.h
+ * for how messages are sent. */
 #pragma once
 
 #include "common/core/notify/outbox.h"
@@ -54,11 +54,11 @@ struct page {
  * ends, because the next node would then send a duplicate. */
 extern const struct outbox_kind page_kind;
 
-/* Creates the pages that the incident's marks require, if this node may have to send them, and
+/* Creates the pages that the incident's step pages require, if this node may have to send them, and
  * drops the pages that are no longer needed. */
 void pages_review(struct global *g, struct incident *i, struct out *out);
-/* Updates the marks after a reload. If a receiver's settings have changed, its marks forget which
- * of its integrations have accepted the page. */
+/* Updates the step pages after a reload. If a receiver's settings have changed, its step pages
+ * forget which of its integrations have accepted the page. */
 void pages_on_config(const struct global *g, const struct global_config *old);
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out);
 /* Updates the pages for a fact that is about to be recorded. */
@@ -70,13 +70,13 @@ void pages_leave_step(struct global *g, struct incident *i, const bool *carried,
  * whether they must be sent again if the incident reopens, so canceling them could cause a needless
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
-/* Iterates over the mark's pages. Pass NULL as `after` to start. */
+/* Iterates over the pages that were created for the step page. Pass NULL as `after` to start. */
 struct page *step_page_next_in_flight(const struct incident *i, const struct step_page *step_page,
                                       const struct page *after);
-/* Returns whether the mark's page is still to be sent, and the incident's state allows it. */
+/* Returns whether the step page is still to be sent, and the incident's state allows it. */
 bool page_is_owed(const struct global *g, const struct incident *i,
                   const struct step_page *step_page);
-/* Returns whether this node may be sending the mark's page, so that a crash would interrupt it. */
+/* Returns whether this node may be sending the step page, so that a crash would interrupt it. */
 bool page_is_sent_from_here(const struct incident *i, const struct step_page *step_page);
 /* Call this when the pages are no longer needed. If a crash interrupted a page, it may have been
  * delivered, so it is recorded as sent and its recipient gets the follow-ups. */

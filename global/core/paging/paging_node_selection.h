@@ -1,6 +1,6 @@
-/* Decides which global node pages an incident. Each
- * node decides locally, without waiting for the others. If their information differs, two nodes may
- * both page, which is preferred to neither of them paging. */
+/* Decides which global node pages an incident. Each node decides locally, without waiting for the
+ * others. If their information differs, two nodes may both page, which is preferred to neither of
+ * them paging. */
 #pragma once
 
 #include "common/base/base.h"

@@ -339,7 +339,8 @@ void reconcile_facts(struct global *g, struct incident *i, unsigned rules, struc
     }
 }
 
-/* The paging node may run an older release, which learns of a request only through its marks. */
+/* The paging node may run an older release, which learns of a request only through its step
+ * pages. */
 static void announce_requests(struct global *g, struct incident *i, struct out *out)
 {
     VEC_EACH (&i->facts.actions, const struct incident_action, d) {

@@ -2,12 +2,11 @@
  * brings the outboxes (pages.h and followups.h) in line with them. Nothing is queued in between, so
  * an acknowledgement or a resolve leaves no timer behind that could still page.
  *
- * A claim is the record that this node sends a step's pages.
- * A node may claim a step only if it has paging duty for a site where the incident is firing. If
- * several nodes qualify, the one with the highest rendezvous weight for the incident goes first.
- * Another node takes over if it has seen no claim TAKEOVER_MS after the step was due. Paging duty
- * is not required for incidents about tocsin itself (health/system_incidents.c) or at unreachable
- * sites (unreachable_sites.h). */
+ * A claim is the record that this node sends a step's pages. A node may claim a step only if it has
+ * paging duty for a site where the incident is firing. If several nodes qualify, the one with the
+ * highest rendezvous weight for the incident goes first. Another node takes over if it has seen no
+ * claim TAKEOVER_MS after the step was due. Paging duty is not required for system incidents
+ * (incident/system_alert.h) or at unreachable sites (unreachable_sites.h). */
 #pragma once
 
 #include "global/core/paging/effects.h"

@@ -5,7 +5,7 @@
 
 #define WALL_MS_MAX INT64_C(253402300799999) /* The end of the year 9999. */
 
-#define FIELD(name, report, ...) JSON_FIELD(struct incident_summary, name, report, __VA_ARGS__)
+#define FIELD(name, member, ...) JSON_FIELD(struct incident_summary, name, member, __VA_ARGS__)
 
 static const struct json_field fields[] = {
     FIELD("id", id),

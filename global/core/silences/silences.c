@@ -526,7 +526,7 @@ static void free_state(void *state)
 }
 
 struct new_silence {
-    struct pending_write write; /* Must be the first report. */
+    struct pending_write write; /* Must be the first member. */
     char id[ID_N + 1];
 };
 

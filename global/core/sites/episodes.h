@@ -2,8 +2,9 @@
  * edges of one group.
  *
  * An edge reports the ages of an episode, which it measures on its monotonic clock. This module
- * places them on the node's monotonic clock, so a backlog changes the length of no gap. A sender's
- * times only match reports with each other. If it is unclear whether a firing is new, it is new. */
+ * places them on the node's monotonic clock, so a backlog changes the length of no gap. Wall times
+ * match reports with each other, and correct or replace an age in a few cases, for example if an
+ * older edge sends none. If it is unclear whether a firing is new, it is new. */
 #pragma once
 
 #include "common/core/escalation/firing_set.h"
@@ -54,13 +55,12 @@ struct time_span episode_of_row(const struct global *g, const struct report *rep
 /* Returns the last episode of a report that is resolved or released. */
 struct time_span report_ended_episode(const struct global *g, const struct report *report);
 
-/* Iterates over the reports of the report's alert from the other streams of its edge group. Pass
- * NULL as `after` to start. */
+/* Iterates over the reports of the same alert from the other streams of its edge group. Pass NULL
+ * as `after` to start. */
 struct report *report_next_peer(const struct report *report, const struct report *after);
-/* Returns whether another edge has seen the end of the episode that `report` reports as firing. */
+/* Returns whether another edge has seen the end of the episode that is firing in `report`. */
 bool report_is_contradicted(const struct report *report);
-/* Returns whether the firing of `report` continues the firing that another edge reports in `peer`.
- */
+/* Returns whether the firing of `report` continues that of `peer`, which is from another edge. */
 bool report_continues_peer(const struct global *g, const struct report *report,
                            const struct report *peer);
 /* Returns until when the report's resolve is in doubt, or LONG_AGO_MS if it is certain. */
@@ -69,7 +69,7 @@ int64_t report_doubt_until_mono(const struct global *g, const struct report *rep
  * Each node measures a slightly different length, so the sender's times count if they confirm
  * `measured_ms`. All nodes then judge a gap of exactly one evaluation interval alike (M7). */
 int64_t report_gap_ms(const struct report *report, int64_t ends_wall_ms, int64_t measured_ms);
-/* Returns how long the report of the report's last episode took to arrive. */
+/* Returns how long the report's last episode took to reach this node. */
 int64_t report_backlog_ms(const struct report *report);
 
 struct firing report_firing(const struct report *report);

@@ -6,7 +6,7 @@ struct report;
 struct report_state;
 struct report_texts;
 
-/* Replaces m->s with a deep copy of `state`. */
+/* Replaces report->s with a deep copy of `state`. */
 void report_copy_state(struct report *report, const struct report_state *state);
 /* Releases a report's reference to the block, which may be NULL. */
 void report_texts_unref(struct report_texts *t);

@@ -1,5 +1,5 @@
 /* Reads and writes a report's state as JSON. The format is used for the rows of a batch and, with a
- * few more fields, for REPORT rows in the database.
+ * few more fields, for GLOBAL_ROW_REPORT rows in the database.
  *
  * Reading truncates strings to the limits in reported_alerts.h and marks each truncation with "…".
  * It also drops excess labels and annotations. Oversized rows are not rejected, because an edge

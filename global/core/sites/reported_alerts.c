@@ -222,7 +222,7 @@ static void set_doubt(struct report *report, bool doubted)
     report->doubted = doubted;
 }
 
-/* The end of an earlier firing says nothing about the firing that `report` reports. */
+/* The end of an earlier firing says nothing about the firing in `report`. */
 static bool casts_doubt(const struct report *ended, const struct report *report)
 {
     if (ended->s.ends_wall_ms > 0 && ended->s.ends_wall_ms < report_start_wall_ms(report))
@@ -231,8 +231,8 @@ static bool casts_doubt(const struct report *ended, const struct report *report)
            ended->s.starts_wall_ms + MS_PER_MIN >= report_start_wall_ms(report);
 }
 
-/* Marks the firing reports for the same alert in the site's other streams as doubted, because m has
- * been resolved.
+/* Marks the firing reports for the same alert in the site's other streams as doubted, because
+ * `report` has been resolved.
  *
  * The flag is stored only once the other stream is silent, so the usual case, in which both edges
  * resolve the alert within seconds, causes no extra write. reports_review_site decides after the

@@ -1,12 +1,12 @@
-/* Owns the table of reports. A report is the latest state of one alert as one stream reports it,
- * and is identified by (site, fingerprint, stream). Only that stream writes it. Updates are ordered
- * by (epoch, seq), so replayed and reordered rows have no effect.
+/* Owns the table of reports. A report is the latest state of one alert according to one stream, and
+ * is identified by (site, fingerprint, stream). Only that stream writes it. Updates are ordered by
+ * (epoch, seq), so replayed and reordered rows have no effect.
  *
  * A firing report holds its incident open unless it is released, which stale_reports.h decides.
  *
  * Resolved reports are kept until the incident code deletes them together with their incident, or
  * earlier if their own retention ends or the table fills up. Resolved reports without an incident
- * are kept for REPORT_ORPHAN_MS. */
+ * are kept for REPORT_ORPHAN_MS. Tombstones are kept longer (report_tombstones.h). */
 #pragma once
 
 #include "common/base/map.h"
@@ -48,7 +48,7 @@ struct report_state {
     bool is_copy;  /* The edge has received the alert from a peer, not from its sender. */
     bool in_doubt; /* The resolve is in doubt (rule M1). */
 
-    /* The following reports are valid only while the row is being applied. The edge has measured
+    /* The following members are valid only while the row is being applied. The edge has measured
      * the times, and each is -1 if the row lacks it. See docs/formats/federation.md. */
     int64_t age_ms, resolved_age_ms, gap_ms;
     uint64_t first_episode;
@@ -158,7 +158,7 @@ struct report_table *report_table_new(void);
 void report_table_free(struct global *g);
 
 struct report *report_find(const struct stream *s, uint64_t fp);
-/* Iterates over the reports of the report's alert from all streams of its site, including `report`
+/* Iterates over the reports of the same alert from all streams of its site, including `report`
  * itself, in the order of the streams. Pass NULL as `after` to start. */
 struct report *report_next_of_alert(const struct report *report, const struct report *after);
 /* Iterates over all reports in the order in which they were created. */
@@ -184,16 +184,16 @@ bool report_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
 /* Returns whether this node has received every row that the stream's edge had written at its last
  * heartbeat. */
 bool stream_is_fully_received(const struct stream *s);
-/* Returns a report of a live stream of the same site that reports the report's alert as resolved at
- * or after the report's start time, or NULL. Ignores the reason `timeout`, because an alert that
+/* Returns a report from a live stream of the same site in which the same alert has resolved at or
+ * after the start time of `report`, or NULL. Ignores the reason `timeout`, because an alert that
  * timed out at one edge may still be firing at the others. */
 const struct report *report_resolved_elsewhere(const struct report *report);
 /* Returns whether an earlier stream of the same site also holds the report's alert open, so that
  * lists can show each alert once per site. If `of` is not NULL, only reports of that incident
  * count. */
 bool report_is_duplicate(const struct report *report, const struct incident *of);
-/* Returns whether any edge of the site reports the report's alert as firing. In that case the
- * resolved report m is still needed, because it may release the firing report. */
+/* Returns whether any edge of the site reports the same alert as firing. In that case the resolved
+ * `report` is still needed, because it may release the firing report. */
 bool report_is_firing_elsewhere(const struct report *report);
 /* Returns whether the report is firing and its stream is silent. */
 bool report_stale(const struct report *report);
@@ -237,7 +237,7 @@ static inline void report_set_silenced(struct report *report, bool silenced)
 /* Returns the report's `site` label. The string is borrowed from the report. */
 struct str report_site(const struct report *report);
 
-/* Stores the report. Call it after changing m->incident outside an event handler. */
+/* Stores the report. Call it after changing report->incident outside an event handler. */
 void report_put(const struct global *g, struct report *report, struct out *out);
 /* Frees a resolved report and deletes its row. The incident code calls this when it purges
  * reports. */

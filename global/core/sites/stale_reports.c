@@ -120,8 +120,8 @@ static int64_t suppressed_until_mono(const struct global *g, const struct report
         return 0;
     if (report->s.suppressed.n == 0 || stream_connected(report->stream))
         return report->s.suppressed.n == 0 ? 0 : TIME_NEVER;
-    if (report->silenced_by_copy) /* The global silence itself decides, because it may have changed.
-                                   */
+    /* The global silence itself decides, because it may have changed. */
+    if (report->silenced_by_copy)
         return 0;
     until_ms =
         node_now(g).mono_ms + clocks_translate(report->stream, until_ms) - node_now(g).wall_ms;

@@ -44,8 +44,8 @@ static struct stream *find_eviction_candidate(const struct global *g, const stru
     return oldest;
 }
 
-/* Returns another stream's report for the same alert and incident as m, or NULL. Prefers a report
- * that holds the incident open. */
+/* Returns another stream's report for the same alert and incident as `report`, or NULL. Prefers a
+ * report that holds the incident open. */
 static const struct report *find_same_alert(const struct report *report)
 {
     const struct report *found = NULL;
@@ -60,9 +60,9 @@ static const struct report *find_same_alert(const struct report *report)
     return found;
 }
 
-/* Returns the stream that takes over an alert that only m reports as firing. Prefers a stream that
- * does not know the alert, and then a stream that resolved it before the report's stream was last
- * active. Returns NULL if all other streams have resolved the alert since then. */
+/* Returns the stream that takes over an alert that is firing only in `report`. Prefers a stream
+ * that does not know the alert, and then a stream that resolved it before the report's stream was
+ * last active. Returns NULL if all other streams have resolved the alert since then. */
 static struct stream *find_successor(const struct report *report)
 {
     struct stream *s, *successor = NULL;

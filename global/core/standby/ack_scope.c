@@ -30,7 +30,7 @@ static bool may_be_answered(const struct standby_report *d, const struct report 
     return is_unlisted || d->covered.n == 0 || d->covered.n >= STANDBY_ALERT_SET_MAX;
 }
 
-/* Updates all reports of the site in one pass, because a user may have acknowledged thousands. */
+/* Updates all standby reports of the site in one pass, because there may be thousands. */
 static void count_teams(const struct global *g, const struct site *site,
                         const struct standby_report *unlisted)
 {
@@ -108,7 +108,7 @@ static const char *objection(const struct global *g, const struct report *report
         return "this user does not exist at the global tier";
     if (standby_user_is_member(g, team, user, a))
         return NULL;
-    d = standby_report_of(report); /* An earlier snooze has the teams of the whole report. */
+    d = standby_report_of(report); /* An earlier snooze has the teams of all of `d`. */
     if (d->teams_version != reports_version(g))
         count_teams(g, report->stream->site, NULL);
     if (d->teams_version != reports_version(g)) /* The listed firings have not arrived yet. */

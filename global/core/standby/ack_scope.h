@@ -14,8 +14,8 @@ struct team;
 
 bool standby_user_is_member(const struct global *g, const struct team *team, struct str user,
                             struct arena *a);
-/* Returns whether the report's acknowledgement applies to the report's incident. If it does not,
- * the reason is added to the incident's timeline. */
+/* Returns whether the acknowledgement in the standby report `d` applies to the incident of
+ * `report`. If it does not, the reason is added to the incident's timeline. */
 bool standby_ack_applies(struct global *g, const struct report *report,
                          const struct standby_report *d, struct out *out);
 /* R4: returns whether that result may depend on another team's alerts that are still in transit. */

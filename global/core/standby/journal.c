@@ -20,7 +20,7 @@
 #define REPORTS_MAX 20000 /* Maximum number of reports per site. */
 /* Longest time that a standby step can postpone the safety net. */
 #define NEXT_MAX_MS MS_PER_H
-#define COVERED_MAX 1000 /* Maximum number of covered alerts per report. Edges send fewer. */
+#define COVERED_MAX 1000 /* Limit on the covered alerts per standby report. Edges send fewer. */
 /* Maximum number of pages per report, from all edges of the site together. */
 #define PAGES_MAX 200
 /* Delay before pages are added to a timeline. The rows of the paged alerts are uploaded at about

@@ -89,8 +89,8 @@ static void add_page_entry(struct global *g, struct incident *i, const struct si
     incident_changed(g, i);
 }
 
-/* Returns whether `report` is a better match for a standby report than `than`. A report that has an
- * incident is preferred, and then the report that began firing last. */
+/* Returns whether `report` is a better match for a standby report than `than`. An alert that has an
+ * incident is preferred, and then the alert that began firing last. */
 static bool is_better_match(const struct report *report, const struct report *than)
 {
     if (than == NULL || (report->incident != NULL) != (than->incident != NULL))

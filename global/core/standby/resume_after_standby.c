@@ -211,19 +211,19 @@ struct standby_report *standby_report_of(const struct report *report)
     return standby_report_find(report->stream->site, id);
 }
 
-struct report_cache {
+struct standby_report_cache {
     struct standby_key key;
     const struct standby_report *report;
 };
 
-/* Consecutive reports usually have the same report, whose ID is expensive to compute. */
-static const struct standby_report *cached_report(struct report_cache *c,
-                                                  const struct report *report)
+/* Consecutive alerts usually have the same standby report, whose ID is expensive to compute. */
+static const struct standby_report *cached_standby_report(struct standby_report_cache *c,
+                                                          const struct report *report)
 {
     struct standby_key key = key_of(report);
 
     if (!same_key(&key, &c->key))
-        *c = (struct report_cache){key, standby_report_of(report)};
+        *c = (struct standby_report_cache){key, standby_report_of(report)};
     return c->report;
 }
 
@@ -257,7 +257,7 @@ static void revoke_ended_ack(struct global *g, struct incident *i, const struct 
  * was not in the answered page (M3). */
 static uint64_t covered_cursor(const struct incident *i, const struct standby_report *d)
 {
-    struct report_cache cache = {0};
+    struct standby_report_cache cache = {0};
     uint64_t cursor = d->r.ack.seq;
     const struct report *report;
 
@@ -265,7 +265,7 @@ static uint64_t covered_cursor(const struct incident *i, const struct standby_re
         if (report->firing.first.episode <= cursor &&
             report->firing.first.epoch == d->r.ack.epoch &&
             strcmp(report->stream->uuid, d->r.ack.stream) == 0 &&
-            cached_report(&cache, report) != d)
+            cached_standby_report(&cache, report) != d)
             cursor = report->firing.first.episode - 1;
     }
     return cursor;
@@ -362,9 +362,8 @@ static bool add_episode(struct incident *i, const struct ack *a, const struct re
     return changed;
 }
 
-/* Makes the standby acknowledgement cover report `report`, which may come from another edge of the
- * site. Adds the acknowledgement to the incident first if necessary. Returns false if nothing
- * changed. */
+/* Makes the standby acknowledgement cover `report`, which may come from another edge of the site.
+ * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
 static bool cover_report(struct global *g, struct incident *i, const struct report *report,
                          const struct standby_report *d, struct out *out)
 {
@@ -411,9 +410,9 @@ static bool was_firing_at(const struct global *g, const struct report *report, i
 /* Returns whether the alert was firing when the incident was acknowledged on standby.
  *
  * Rows of the acknowledging edge are covered up to the sequence number in the acknowledgement. For
- * other rows, the report's list of covered alerts decides. Without that list, rows of other edges
- * are compared by time. They cannot be matched against the acknowledging edge's row, because this
- * node's copy of that row may describe an earlier firing of the alert. */
+ * other rows, the standby report's list of covered alerts decides. Without that list, rows of other
+ * edges are compared by time. They cannot be matched against the acknowledging edge's row, because
+ * this node's copy of that row may describe an earlier firing of the alert. */
 static bool fired_before_ack(const struct global *g, const struct report *report,
                              const struct standby_report *d)
 {
@@ -530,12 +529,12 @@ static bool apply_answer(struct global *g, struct incident *i, const struct repo
 
 static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
-    struct report_cache cache = {0};
+    struct standby_report_cache cache = {0};
     const struct report *report;
     bool changed = false;
 
     TAILQ_FOREACH (report, &i->reports, incident_link) {
-        const struct standby_report *d = cached_report(&cache, report);
+        const struct standby_report *d = cached_standby_report(&cache, report);
 
         if (d == NULL)
             continue;
@@ -564,14 +563,14 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
 /* Returns whether every alert that needs a page has an acknowledgement that awaits a backlog. */
 static bool is_undecided(const struct global *g, const struct incident *i, struct arena *a)
 {
-    struct report_cache cache = {0};
+    struct standby_report_cache cache = {0};
     const struct standby_report *d = NULL;
     const struct report *report;
 
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         if (report->covered || report_suppressed(report))
             continue;
-        d = report->stream->site->acks_await_backlog ? cached_report(&cache, report) : NULL;
+        d = report->stream->site->acks_await_backlog ? cached_standby_report(&cache, report) : NULL;
         if (d == NULL || !fired_before_ack(g, report, d) ||
             !standby_ack_awaits_backlog(g, report, d, a))
             return false;

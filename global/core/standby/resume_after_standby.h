@@ -22,8 +22,7 @@ struct site;
 struct standby_report;
 struct stream;
 
-/* Returns the standby report for the report's site, alertname and service, or NULL if there is
- * none. */
+/* Returns the standby report for the site, alertname and service of `report`, or NULL. */
 struct standby_report *standby_report_of(const struct report *report);
 
 /* Adds the notes that users wrote at the edges to the incident's timeline, skipping duplicates. If
@@ -45,7 +44,7 @@ bool standby_acknowledge(struct global *g, struct incident *i, struct out *out);
 /* Applies the acknowledgements that have waited for the stream's backlog, once it is complete. */
 void standby_on_progress(struct global *g, const struct stream *s, struct out *out);
 
-/* Writes the `hint` report that accompanies an incident's mirror. It contains the extra data that
+/* Writes the `hint` member that accompanies an incident's mirror. It contains the extra data that
  * the edge of stream `s` needs to continue the escalation on standby. */
 void incident_write_hint(const struct global *g, const struct stream *s, struct str incident,
                          struct json_writer *w);

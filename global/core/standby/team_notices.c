@@ -52,7 +52,7 @@ static bool was_announced(const struct global *g, struct item item, struct arena
     return found;
 }
 
-/* A team need not list its reports, so the users of its first step also belong to it. */
+/* A team need not list its members, so the users of its first step also belong to it. */
 static bool is_in_team(const struct global *g, const struct team *team, struct str user,
                        struct arena *a)
 {
@@ -167,7 +167,7 @@ static void send_to_user(struct global *g, const struct user_notice_content *not
     user_notice_send(g, notice, p, out);
 }
 
-/* The notice goes to the first step, or else to the reports. Returns whether it has recipients. */
+/* The notice goes to the first step, or else to the members. Returns whether it has recipients. */
 static bool send_to_team(struct global *g, const struct user_notice_content *notice,
                          const struct team *team, struct out *out)
 {

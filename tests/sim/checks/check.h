@@ -79,13 +79,13 @@ struct inc *inc_find(struct inc *table, const char *id);
  * has to be paged. */
 bool inc_other_open(const struct inc *table, const struct inc *i, int64_t t);
 /* Returns whether a node with the incident open held paging duty for one of its sites in [from,
- * to]. If the incident has no members, duty for any site counts. A node that lost its database may
+ * to]. If the incident has no reports, duty for any site counts. A node that lost its database may
  * assign a different generation than the paging node, and it does not have to page that generation
  * without duty. */
 bool inc_in_duty(const struct sim *s, const struct inc *i, int64_t from, int64_t to);
 /* Returns whether an alarm was orphaned by time `by`: all nodes that had it open lost their
  * database, and its cause has ended. Each node opens such an incident independently, so no node is
- * left to resolve it. Always returns false for an incident with members. */
+ * left to resolve it. Always returns false for an incident with reports. */
 bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by);
 /* Returns whether all nodes that had the incident open lost their database while the other nodes
  * had the same alerts open under another generation. */

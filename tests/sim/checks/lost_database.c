@@ -38,8 +38,8 @@ static bool alarm_has_ended(const struct sim *s, int node, int64_t opened, int64
     return any || !check_fault_near(s, to, to);
 }
 
-/* Returns whether any generation of the incident has had members. */
-static bool has_members(const struct sim *s, const struct inc *i)
+/* Returns whether any generation of the incident has had reports. */
+static bool has_reports(const struct sim *s, const struct inc *i)
 {
     struct inc *table = inc_table(s);
     bool any = false;
@@ -97,7 +97,7 @@ bool inc_forgotten(const struct sim *s, const struct inc *i, int64_t by)
     int64_t opened[SIM_NODES_MAX] = {0};
     bool any = false;
 
-    if (has_members(s, i))
+    if (has_reports(s, i))
         return false; /* The edges will send the alerts again. */
     open_since(i, by, opened);
     for (int node = 0; node < s->nodes_n; node++) {

@@ -8,6 +8,7 @@
 
 #define FIELD(name, ...) JSON_FIELD(struct delivery, #name, name, __VA_ARGS__)
 
+/* The stored and transmitted name of a run is "lap". */
 static const struct json_field fields[] = {
     JSON_FIELD_HEX(struct delivery, "page", page),
     FIELD(order, .optional = true),
@@ -206,8 +207,8 @@ bool deliveries_integration_failed(const struct incident_facts *f, const char *t
     return any;
 }
 
-/* Returns whether the delivery record is for the mark's page. The step is not compared for an added
- * responder, because that mark is kept across steps and its reason is unique. */
+/* Returns whether the delivery record is for the step page. The step is not compared for an added
+ * responder, because that step page is kept across steps and its reason is unique. */
 bool delivery_is_for_step_page(const struct incident_facts *f, const struct delivery *d,
                                const struct step_page *page)
 {
@@ -229,7 +230,7 @@ bool step_page_reached_nobody(const struct incident_facts *f, const struct step_
             return false;
         any = true;
     }
-    /* If the mark has no record, its page was sent under the previous owner or by an older release,
+    /* If the step page has no record, it was sent under the previous owner or by an older release,
      * so fall back to all records of the target. */
     return any || deliveries_target_failed(f, str_from(page->target));
 }

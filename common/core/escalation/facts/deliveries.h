@@ -4,9 +4,9 @@
  *
  * The report can arrive at any node, before or after the acceptance, and even after the page's step
  * has ended. Both facts are therefore kept in one record per page, which is stored and mirrored
- * with the incident. Facts are only ever added to a record, so all nodes agree regardless of the
- * order of arrival. Pages to receivers that never send delivery reports need no record, because one
- * flag per round is enough for them.
+ * with the incident. A record's flags are never cleared, and a full list drops its oldest record,
+ * so all nodes agree regardless of the order of arrival. Pages to receivers that never send
+ * delivery reports need no record, because one flag per round is enough for them.
  *
  * A delivery is outdated if an older release continued its round after the resolved notification,
  * or if its recipient has gone off call. An outdated delivery does not compensate for a later page
@@ -58,8 +58,7 @@ bool round_has_flag(const struct incident_facts *f, struct round_flag flag);
 bool delivery_is_in_round(const struct incident_facts *f, const struct delivery *d);
 bool delivery_is_for_step_page(const struct incident_facts *f, const struct delivery *d,
                                const struct step_page *page);
-/* Returns whether the mark's page was rejected, or was accepted and then reported as
- * undelivered. */
+/* Returns whether the step page was rejected, or was accepted and then reported as undelivered. */
 bool step_page_reached_nobody(const struct incident_facts *f, const struct step_page *page);
 /* Returns whether the target was paged in this run and all those pages were reported as
  * undelivered. Outdated deliveries are ignored. */

@@ -4,6 +4,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 
+/* The step pages are stored and transmitted as the list "pages". */
 static const struct json_field step_page_fields[] = {
     JSON_FIELD(struct step_page, "target", target),
     JSON_FIELD(struct step_page, "reason", reason.text),
@@ -11,8 +12,8 @@ static const struct json_field step_page_fields[] = {
     JSON_FIELD(struct step_page, "due_at_ms", due_wall_ms, .optional = true),
     JSON_FIELD(struct step_page, "tried_ms", tried_after_ms, .optional = true),
 };
-/* Fields of a mark that appear only in the mirror. A rejected page is also sent as `done`, so older
- * nodes that ignore `refused` do not retry it. */
+/* Fields of a step page that appear only in the mirror. A rejected page is also sent as `done`, so
+ * older nodes that ignore `refused` do not retry it. */
 static const struct json_field mirror_step_page_fields[] = {
     JSON_FIELD(struct step_page, "refused", failed, .optional = true),
     JSON_FIELD(struct step_page, "unsure", maybe_sent, .optional = true),
@@ -171,7 +172,7 @@ bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct 
         facts_leave_step(f, NULL);
     else
         facts_raise_rounds(f, f->shared.at.round);
-    /* Rows from older versions record the notified receivers only in the marks. */
+    /* Rows from older versions record the notified receivers only in the step pages. */
     VEC_EACH (&f->step_pages, const struct step_page, page) {
         if (!step_page_is_requested(page))
             (void)notified_add(&f->notified, str_from(page->target), page->done);

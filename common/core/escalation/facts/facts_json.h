@@ -15,7 +15,7 @@ void facts_write_row(struct json_writer *w, const struct incident_facts *f,
 void facts_write_mirror(struct json_writer *w, const struct incident_facts *f,
                         enum brevity brevity);
 bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct now now);
-/* Skips invalid marks and answers. */
+/* Skips invalid step pages and answers. */
 bool facts_read_mirror(const struct json_view *o, struct incident_facts *f);
 /* Removes a manual resolve, and the records of its notifications, from the facts of a mirror. */
 void facts_omit_resolve(struct incident_facts *f);

@@ -11,7 +11,8 @@ void facts_start_timers(struct incident_facts *f, struct now now);
 void facts_start_spacing(struct incident_facts *f, struct now now);
 
 /* record.c */
-/* Drops the marks and shifts of the current step. `carried` is as in struct step_fact. */
+/* Drops the step pages and shifts of the current step, except the pages of open requests and those
+ * in `carried`, which is as in struct step_fact. */
 void facts_leave_step(struct incident_facts *f, const bool *carried);
 
 /* shared_incident.c */
@@ -40,7 +41,7 @@ void notified_clear(struct notified *t);
 bool shifts_add(struct shift_facts *l, struct str schedule, struct str users, unsigned changes);
 void shifts_clear(struct shift_facts *l);
 
-/* deliveries.c. Reading and merging need the position and the marks. */
+/* deliveries.c. Reading and merging need the position and the step pages. */
 void deliveries_write(struct json_writer *w, const struct incident_facts *f, bool with_records);
 void deliveries_read(const struct json_view *o, struct incident_facts *f);
 bool deliveries_merge(struct incident_facts *f, const struct incident_facts *other);

@@ -112,6 +112,7 @@ void message_facts_clear(struct message_facts *l)
  * optional. */
 enum { AT_RECIPIENT, AT_KEY, AT_TIME, AT_CLOCK, AT_EPISODES, AT_DETAILS };
 
+/* The stored and transmitted name of a run is "lap". */
 static const struct json_field details[] = {
     JSON_FIELD(struct message_fact, "owner", owner, .optional = true),
     JSON_FIELD(struct message_fact, "lap", run, .optional = true),

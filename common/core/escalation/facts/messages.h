@@ -1,7 +1,9 @@
 /* The Message facts of an incident, which record the firings that each page named (rule M3). The
  * Answer and End facts are in shared_incident.h. See docs/decisions/paging-facts.md.
  *
- * Merging is set union. A message's firings only grow, and its outcome is recorded once. */
+ * A merge combines both lists, and drops the oldest messages that exceed the limits. Messages are
+ * ordered by their logical clock and then by their sending time. Two copies of one message combine
+ * their firings, and a recorded failure is never cleared. */
 #pragma once
 
 #include "common/core/escalation/facts/fact.h"
@@ -11,7 +13,8 @@
 #define MESSAGE_FACTS_MAX 32
 
 struct message_fact {
-    /* These three members identify the message. Its links and buttons quote `sent_wall_ms`. */
+    /* These three members and `clock` identify the message. Its links and buttons quote
+     * `sent_wall_ms`. */
     char *recipient;
     char key[33]; /* The key of the page, or the ID of the digest that carried it. */
     int64_t sent_wall_ms;

@@ -42,8 +42,8 @@ struct page_fact {
 
 struct step_fact {
     struct position at;
-    /* For each mark, whether the page stays pending. NULL if the step does not continue the policy.
-     */
+    /* For each step page, whether it stays pending. NULL if the step does not continue the
+     * policy. */
     const bool *carried;
     unsigned empty_steps;
     bool is_low_urgency, is_last_silent_round;

@@ -1,5 +1,5 @@
-/* Adds facts to an incident. These functions change only the facts, and make no paging decision.
- * A bool result is true if the facts have changed. */
+/* Records and merges the facts of an incident. These functions change only the facts, and make no
+ * paging decision. A bool result is true if the facts have changed. */
 #pragma once
 
 #include "common/base/now.h"

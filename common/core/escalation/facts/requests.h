@@ -2,7 +2,8 @@
  * is immutable, except for its flags `paged`, `announced`, `answered` and `overdue`.
  *
  * A request for an added responder or an assignee has a number, which its pages have in their
- * reason. It stays open, even if the incident is acknowledged, until it is answered. */
+ * reason. It stays open, even if the incident is acknowledged, until it is answered or the incident
+ * resolves. A later reassignment also ends the request for an assignee. */
 #pragma once
 
 #include "common/core/escalation/facts/fact.h"

@@ -25,7 +25,7 @@ struct sent_page {
     FACT char key[DEDUP_KEY_N + 1];
     FACT char by[IDENTITY_NAME_MAX + 1]; /* The node that sent the page. */
     FACT uint64_t page_count;            /* Number of pages that the integration has accepted. */
-    FACT uint64_t owner;                 /* Value of incident.owner.n at the last page. */
+    FACT uint64_t owner;                 /* Value of shared.owner.n at the last page. */
     /* The last follow-up (an enum notice_event) sent since the last page, or NOTICE_PAGE if there
      * was none. */
     FACT unsigned last_sent;
@@ -34,8 +34,8 @@ struct sent_page {
     FACT uint64_t reopened_n;
     /* Wall time until which plain repeats reuse the open page instead of opening a new one. */
     FACT uint64_t open_until_s;
-    /* Sum of the incident's run and severity when the page was opened. If that sum rises, a new
-     * page is opened. */
+    /* Sum of the incident's run number and severity when the page was opened. If that sum rises, a
+     * new page is opened. */
     FACT uint64_t level;
     /* When the service last ended an acknowledgement of this page, according to the service's
      * clock. */

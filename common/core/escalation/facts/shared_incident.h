@@ -13,7 +13,7 @@
 #include "common/core/model/cert_identity.h"
 
 #define ACK_USER_MAX 128
-/* At this limit, a revoked ack is dropped, or else the oldest ack. */
+/* At this limit, a revoked ack is dropped, or else the two oldest acks or snoozes are combined. */
 #define INCIDENT_ACKS_MAX 64
 #define MIRROR_COMMENT_MAX 200 /* Maximum bytes in a comment that is replicated to other nodes. */
 /* Limit on the alerts that an incident's active acks list by hash. Further alerts may page again
@@ -91,7 +91,7 @@ struct incident_owner {
 };
 
 struct incident_new_alerts {
-    size_t n; /* Number of firing members that no ack covers. 0 if the incident has no ack. */
+    size_t n; /* Number of firing reports that no ack covers. 0 if the incident has no ack. */
     int64_t since_mono_ms; /* When `n` became nonzero, or 0 if there are no uncovered alerts. */
     FACT unsigned rounds;  /* Number of runs that were started for uncovered alerts. */
     /* When the last run for uncovered alerts began, by the claiming node's clock. */

@@ -7,6 +7,7 @@
 
 #define FIELD(name, member, ...) JSON_FIELD(struct shared_incident, name, member, __VA_ARGS__)
 
+/* The stored and transmitted name of a run is "lap". */
 static const struct json_field owner[] = {
     FIELD("team", team_name),
     FIELD("owner", owner.n, .optional = true),

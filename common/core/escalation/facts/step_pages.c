@@ -3,7 +3,7 @@
 
 #include "common/base/vec.h"
 
-/* ---- marks ---- */
+/* ---- step pages ---- */
 
 struct str target_user(const char *text)
 {

@@ -1,6 +1,9 @@
-/* The recipients of the Step facts. A mark records that one target is to be paged for one reason in
- * the current step, and the outcome. The earlier steps of the run are compacted to the list of
- * their targets. A target is the name of a receiver, or USER/RECEIVER. */
+/* The recipients of the Step fact. A step page records that one target is to be paged for one
+ * reason, and the outcome. A target is the name of a receiver, or USER/RECEIVER.
+ *
+ * The list has the pages of the current step, the pending pages that were carried over from earlier
+ * steps, and the pages of open requests. The other pages of the run are compacted to the list of
+ * their targets (struct notified). */
 #pragma once
 
 #include "common/core/escalation/facts/fact.h"
@@ -34,7 +37,7 @@ struct step_page {
     /* Time from the beginning of the step to the first attempt, which is at least 1, or 0 if no
      * attempt is known. */
     FACT int64_t tried_after_ms;
-    FACT bool own; /* This process has recorded the mark, so it knows of every attempt. */
+    FACT bool own; /* This process has recorded the page, so it knows of every attempt. */
 
     /* The remaining members are the sender's notes, which no decision uses. */
     bool partly_accepted; /* At least one integration has accepted the page from this process. */
@@ -96,7 +99,7 @@ static inline bool step_page_is_requested(const struct step_page *page)
 
 /* Returns whether the page was already due when the current step began. */
 bool step_page_precedes_step(const struct incident_facts *f, const struct step_page *page);
-/* Returns whether the mark belongs to a request that is open or has not arrived yet. */
+/* Returns whether the page belongs to a request that is open or has not arrived yet. */
 bool step_page_outlasts_steps(const struct incident_facts *f, const struct step_page *page);
 
 FACT struct notified_receiver *notified_find(const struct notified *t, struct str receiver);

@@ -2,7 +2,7 @@
  * access.
  *
  * Each seed defines users in random files, and refers to them from random rotations, steps, roles
- * and report lists. The file that loses the user is valid in one run, and has another error in the
+ * and member lists. The file that loses the user is valid in one run, and has another error in the
  * next. */
 #define PHONE_SETTINGS ", digest: false"
 #include "tests/unit/global/phone_world.h"

@@ -77,7 +77,7 @@ static void an_ack_covers_only_the_alerts_its_node_knew(void **state)
     world_clear(&w);
 }
 
-/* A later run runs to the end of the policy like the first run, and no two pages have the same
+/* A later run continues to the end of the policy like the first run, and no two pages have the same
  * dedup key. */
 static void a_new_run_runs_the_whole_policy(void **state)
 {
@@ -473,7 +473,7 @@ static void a_refired_alert_stays_covered_after_a_database_loss(void **state)
     world_clear(&b);
 }
 
-/* Lets g1 start a new run and crash. g2 (world `b`) takes over and runs until its next step is
+/* Lets g1 start a new run and crash. g2 (world `b`) takes over and continues until its next step is
  * due. */
 static void take_over(const char *config, struct world *b)
 {
