@@ -4,7 +4,8 @@
  * sends the POST of a plain form without a preflight request. By default, any origin can therefore
  * read, but only this server's own origin can write. With --web.cors.origin, the matching origins
  * can read and write, and the others get no CORS headers. --web.cors.allow-writes accepts writes
- * from any origin. Requests without an Origin header are not affected. */
+ * from any origin. Requests without an Origin header are not affected, nor are the signed
+ * requests that docs/decisions/cross-origin-writes.md lists. */
 #pragma once
 
 #include "common/base/text/regex.h"

@@ -4,7 +4,7 @@
 
 /* ---- Reasons and causes ---- */
 
-/* PAGE_REASONS in common/web/history.js has the same texts as the next two tables. */
+/* PAGE_REASONS in common/web/history/history.js has the same texts as the next two tables. */
 
 /* Reasons whose text can follow "because". */
 static const char *const page_causes[][2] = {

@@ -242,8 +242,8 @@ static void make_page(struct global *g, struct incident *i, struct step_page *st
     outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
 }
 
-struct page *step_page_next_in_flight(const struct incident *i, const struct step_page *step_page,
-                                      const struct page *after)
+struct page *pages_next_of(const struct incident *i, const struct step_page *step_page,
+                           const struct page *after)
 {
     struct page *p = after != NULL ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&i->pages);
 
@@ -255,7 +255,7 @@ struct page *step_page_next_in_flight(const struct incident *i, const struct ste
 
 static bool has_pages(const struct incident *i, const struct step_page *step_page)
 {
-    return step_page_next_in_flight(i, step_page, NULL) != NULL;
+    return pages_next_of(i, step_page, NULL) != NULL;
 }
 
 bool page_is_sent_from_here(const struct incident *i, const struct step_page *step_page)
@@ -290,7 +290,7 @@ static void page_record_interrupted(struct global *g, struct incident *i,
     bool interrupted = step_page->interrupted && node_context(g)->crashed;
 
     step_page->interrupted = false;
-    for (struct page *p = NULL; (p = step_page_next_in_flight(i, step_page, p)) != NULL;)
+    for (struct page *p = NULL; (p = pages_next_of(i, step_page, p)) != NULL;)
         interrupted &= p->outgoing.attempt.tries == 0;
     if (!interrupted || !step_page_is_pending(step_page) ||
         step_page->due_mono_ms > node_context(g)->started_mono_ms)
@@ -344,7 +344,7 @@ void pages_before_fact(struct global *g, struct incident *i, const struct new_fa
         page_record_interrupted(g, i, step_page, out);
         return;
     }
-    for (struct page *p = NULL; (p = step_page_next_in_flight(i, step_page, p)) != NULL;) {
+    for (struct page *p = NULL; (p = pages_next_of(i, step_page, p)) != NULL;) {
         p->due_mono_ms = node_now(g).mono_ms;
         outbox_schedule(outbox(g), &p->outgoing, p->due_mono_ms);
     }

@@ -71,8 +71,8 @@ void pages_leave_step(struct global *g, struct incident *i, const bool *carried,
  * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
 /* Iterates over the pages that were created for the step page. Pass NULL as `after` to start. */
-struct page *step_page_next_in_flight(const struct incident *i, const struct step_page *step_page,
-                                      const struct page *after);
+struct page *pages_next_of(const struct incident *i, const struct step_page *step_page,
+                           const struct page *after);
 /* Returns whether the step page is still to be sent, and the incident's state allows it. */
 bool page_is_owed(const struct global *g, const struct incident *i,
                   const struct step_page *step_page);

@@ -43,7 +43,7 @@ static int64_t first_try_mono(const struct global *g, const struct incident *i,
 {
     int64_t at = TIME_NEVER;
 
-    for (struct page *p = NULL; (p = step_page_next_in_flight(i, step_page, p)) != NULL;)
+    for (struct page *p = NULL; (p = pages_next_of(i, step_page, p)) != NULL;)
         at = min_i64(at, outbox_held_until(&p->outgoing));
     return max_i64(at != TIME_NEVER ? at : 0, node_now(g).mono_ms);
 }

@@ -1,6 +1,6 @@
 /* The checkers, which examine a finished run, and their shared helpers. Each checker verifies one
  * guarantee. It reads the history and adds violations to it, but never calls an engine.
- * docs/ARCHITECTURE.md lists the guarantees under the same numbers (I1, I2 and so on). */
+ * docs/guarantees/rules.md lists the guarantees under the same numbers (I1, I2 and so on). */
 #pragma once
 
 #include "tests/sim/sim.h"
