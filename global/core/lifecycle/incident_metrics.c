@@ -11,6 +11,7 @@
 
 void incident_metrics(const struct global *g, struct metrics *m)
 {
+    uint64_t violations = node_violations(g)->total;
     const struct lifecycle *t = node_modules(g)->lifecycle;
     const struct escalation_counts *steps = node_modules(g)->escalation_counts;
     const struct {
@@ -38,7 +39,7 @@ void incident_metrics(const struct global *g, struct metrics *m)
         {"tocsin_global_takeovers_total", steps->takeovers,
          "Total number of escalation steps that this node took over because the responsible node "
          "did not run them."},
-        {"tocsin_global_invariant_violations_total", node_violations(g)->total,
+        {"tocsin_global_invariant_violations_total", violations,
          "Total number of times that an incident was found in an inconsistent state."},
         {"tocsin_global_acks_total", t->counts.acks,
          "Total number of acknowledgements accepted by this node."},
