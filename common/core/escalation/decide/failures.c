@@ -35,7 +35,7 @@ static bool is_alternative(const struct decide_input *in, const struct step_page
         return false;
     if (!reasons_share_rules(&page->reason, reason)) {
         /* Only a page about new sites or a higher severity falls back to other pending pages,
-         * because it has no delayed notification rules of its own. */
+         * because it starts no delayed notification rules for a user whom the run has paged. */
         if (!reason_is_growth(reason) || !step_page_is_pending(page))
             return false;
     }

@@ -104,7 +104,7 @@ static int64_t reopened_notice_ms(const struct decide_input *in, const struct se
 {
     if (!believes_resolved(in, p) || in->firings.is_suppressed)
         return NOT_DUE;
-    /* R6: the answers are about to end, and a page follows. */
+    /* R6: the answers are about to end, which may begin a new run. */
     if (!in->firings.is_one_problem && answers_precede_end(&in->facts->shared))
         return NOT_DUE;
     if (is_answered(in))

@@ -192,7 +192,6 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
     struct contacts all CLEARED_CONTACTS = decide_recipients(in, &step.at);
 
     REQUIRE(in->violations, next->exists);
-    REQUIRE(in->violations, next->at.run >= f->shared.at.run);
     if (step.at.to_assignee && request_pages_assignee(f, next->cause))
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))

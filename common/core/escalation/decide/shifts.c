@@ -219,7 +219,7 @@ void rule_replaced_recipient(const struct decide_input *in, struct new_facts *re
     VEC_EACH (&in->facts->step_pages, const struct step_page, page) {
         struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
 
-        /* Only the step's own immediate pages are replaced. rule_off_call cancels the others. */
+        /* Only the step's own immediate pages are replaced. */
         if (step_page_is_delayed(page) || step_page_is_requested(page))
             continue;
         if (page->reason.kind == REASON_SHIFT_CHANGE)
