@@ -1,5 +1,5 @@
 /* Creates and verifies the key in a page's acknowledgement link. Anyone with the link can view and
- * acknowledge that incident without logging in. The key of a digest has the digest's ID in place of
+ * respond to that incident without logging in. The key of a digest has the digest's ID in place of
  * an incident's, and is also valid for each incident of the digest.
  *
  * The key contains the name of the paged user, to whom actions are attributed, and an expiry time.

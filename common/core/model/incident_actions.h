@@ -1,8 +1,7 @@
 /* The actions that a user can take on an incident. The table drives the global tier's routes,
  * permissions and audit log, the bulk actions, the links in pages, and the texts of tocsinctl.
  *
- * To add an action, add its row, write incident_post_NAME in global/core/api and a command in
- * common/cli/incidents, and describe it in common/openapi and the manual. */
+ * To add an action, follow "Add an incident action" in docs/HACKING.md. */
 #pragma once
 
 #include "common/base/str.h"

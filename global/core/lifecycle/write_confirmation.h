@@ -6,10 +6,10 @@
  * better than a missed one.
  *
  * A 200 response for an acknowledgement promises that no later step pages, whichever node fails (I4
- * in docs/ARCHITECTURE.md). The acknowledgement must therefore be stored on the paging node. The
- * edges that grant that node paging duty must have it too, because the next paging node learns of
- * it from them. If another node is the paging node, this node asks it over the cluster. A request
- * that is not confirmed within ACK_WAIT_MS is answered with 202. */
+ * in docs/guarantees/rules.md). The acknowledgement must therefore be stored on the paging node.
+ * The edges that grant that node paging duty must have it too, because the next paging node learns
+ * of it from them. If another node is the paging node, this node asks it over the cluster. A
+ * request that is not confirmed within ACK_WAIT_MS is answered with 202. */
 #pragma once
 
 #include "common/base/str.h"

@@ -4,8 +4,7 @@
 #include "common/core/integrations/integration.h"
 
 /* One row per integration, with its position in the configuration when that is printed. To add an
- * integration, append a row here, implement struct integration in a new file, and add the service's
- * limits (see service_limits.h). */
+ * integration, follow "Add a channel" in docs/HACKING.md. */
 #define INTEGRATIONS(ROW) \
     ROW(webhook, 5) \
     ROW(email, 1) \
