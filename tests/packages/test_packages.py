@@ -23,7 +23,7 @@ from hosts import FOLDER, ROOT, Host, Machine, Tree, bare_system, blocks, debs, 
 from released import BY_VERSION
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
-RELEASED = BY_VERSION["0.1.0"].commit  # This release has no packaging, so the test adds the current one.
+RELEASED = BY_VERSION["0.1.0"].commit  # This release has no packaging, so the test adds that of the next release.
 SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
 EDGES = ["e1", "e2"]
 PORT = 8080  # of the receiver
@@ -34,13 +34,13 @@ HOME = "/root"  # The home directory inside each test machine.
 # ---- packages and hosts ----
 
 def released_with_packaging():
-    """A repository whose newest commit is the released one with today's packaging."""
+    """A repository whose newest commit is the released one with the first packaging."""
     source = os.path.join(FOLDER, "released")
     shutil.rmtree(source, ignore_errors=True)
     subprocess.run(["git", "clone", "-q", ROOT, source], check=True)
     git = ["git", "-C", source, "-c", "user.name=drill", "-c", "user.email=drill@example.org"]
     subprocess.run([*git, "checkout", "-q", RELEASED], check=True)
-    subprocess.run([*git, "checkout", "-q", "origin/HEAD", "--", "deploy", "CMakeLists.txt", "docs/man"], check=True)
+    subprocess.run([*git, "checkout", "-q", BY_VERSION["0.2.0"].commit, "--", "deploy", "CMakeLists.txt", "docs/man"], check=True)
     date = subprocess.run([*git, "log", "-1", "--format=%cI"], check=True, capture_output=True, text=True).stdout.strip()
     subprocess.run([*git, "commit", "-q", "-m", "packaging"], check=True, env={**os.environ, "GIT_COMMITTER_DATE": date})
     return source
