@@ -81,7 +81,7 @@ def seed(server):
                                        ("Never", "2097-01-01T00:00:00Z", "", [("b", "x|y", True, False), ("c", "", False, False)])]:
         matchers = [{"name": "alertname", "value": name, "isRegex": False, "isEqual": True}]
         matchers += [{"name": n, "value": v, "isRegex": r, "isEqual": e} for n, v, r, e in extra]
-        starts = "2027-01-01T00:00:00Z" if name == "Never" else "2026-01-01T00:00:00Z"
+        starts = "2096-01-01T00:00:00Z" if name == "Never" else "2026-01-01T00:00:00Z"
         status, answer = server.ask("/silences", {"matchers": matchers, "startsAt": starts, "endsAt": ends, "createdBy": "seed",
                                                   "comment": comment})
         assert status == 200, answer

@@ -2,6 +2,7 @@
 import os
 import shutil
 import subprocess
+import time
 
 from cluster import Cluster, Receiver, free_port_base, wait_for
 from test_global_mesh import ALERT, ALERTMANAGER_YML, SITE, open_incident
@@ -135,7 +136,8 @@ def test_a_snooze_at_another_node_ends_with_a_page(tmp_path):
         assert "specify either --for" in incidents("snooze", incident)
         assert "maximum 7 days" in incidents("snooze", incident, "--for", "1y")
         assert "must end in the future" in incidents("snooze", incident, "--until", "2020-01-01T00:00:00Z")
-        wait_for("all nodes to report support", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", "09:00"))
+        later = time.strftime("%H:%M", time.localtime(time.time() + 12 * 3600))
+        wait_for("all nodes to report support", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", later))
         assert all(text in incidents("show", incident) for text in ("This incident is snoozed.", "Snoozed until", "snoozed until"))
         assert not [line for line in incidents("show", incident).splitlines() if line.startswith(("denied", "escalation"))]
         assert "snoozed for 1s" in incidents("snooze", "alertname=DiskFull", "--for", "1s", "--yes")

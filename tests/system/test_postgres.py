@@ -247,7 +247,8 @@ def test_a_server_that_says_nothing_does_not_hide_the_next_one(tmp_path: Path, p
 
 def test_old_months_go_only_when_told(tmp_path: Path, postgres: Postgres) -> None:
     folder, file = make(tmp_path, "g5", postgres.dsn)
-    file.add(lines(700, now_ms() - 200 * DAY_MS, now_ms() - 130 * DAY_MS, alerts_n=50), 20000)
+    # A month is dropped 100 days after its end, which can be 131 days after an entry in it.
+    file.add(lines(700, now_ms() - 200 * DAY_MS, now_ms() - 132 * DAY_MS, alerts_n=50), 20000)
     file.add(lines(70, now_ms() - 1000, now_ms(), alerts_n=50))
     copier = Copier(folder, "g5")
     wait_for("all rows", PATIENCE_S, lambda: rows(postgres, "g5")[0] == 770)

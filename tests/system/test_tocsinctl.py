@@ -504,17 +504,17 @@ def test_filters_that_find_nothing(stub, run):
 
 def test_planned_work_has_its_own_clock(run, stub):
     stub.answers["POST", "/api/v1/silences/preview"] = (200, {"alerts": 0})
-    once = ["maintenance", "preview", "site=fra1", "--start", "2036-07-24 02:00", "--end", "2036-07-24T04:00"]
+    once = ["maintenance", "preview", "site=fra1", "--start", "2096-07-24 02:00", "--end", "2096-07-24T04:00"]
     assert run(*once, "--time-zone=Europe/Berlin").returncode == 0
     body = json.loads(stub.asked[-1][2])
-    assert [body["startsAt"], body["endsAt"]] == ["2036-07-24T02:00:00.000+02:00", "2036-07-24T04:00:00.000+02:00"]
+    assert [body["startsAt"], body["endsAt"]] == ["2096-07-24T02:00:00.000+02:00", "2096-07-24T04:00:00.000+02:00"]
     assert "annotations" not in body
     assert run(*once, "--time-zone=Europe/Berlin", "--every=1w").returncode == 0
     assert json.loads(stub.asked[-1][2])["annotations"] == {"repeat_every": "1w", "repeat_zone": "Europe/Berlin"}
     wrong = run(*once, "--time-zone=Mars/Base")
     assert wrong.returncode == 1 and 'invalid --time-zone "Mars/Base": not found' in wrong.stderr
     local = run(*once)
-    assert local.returncode == 0 and "--start: using 2036-07-24 02:00:00 " in local.stderr and "(local time zone)" in local.stderr
+    assert local.returncode == 0 and "--start: using 2096-07-24 02:00:00 " in local.stderr and "(local time zone)" in local.stderr
 
 
 def test_planned_work_is_warned_of_like_a_silence(run, stub):
