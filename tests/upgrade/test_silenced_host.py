@@ -4,6 +4,10 @@ The current version records the acknowledgement, and a node of the release must 
 """
 
 import datetime
+import json
+import shutil
+import sqlite3
+import tempfile
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -16,6 +20,7 @@ from released import Release
 from test_nodes import ALERTMANAGER_YML, GLOBAL_YML, PATIENCE_S, Mixed
 
 SITE = "ams1"
+MIRROR_ROW = 15
 
 
 class TwoHosts(Mixed):
@@ -50,14 +55,29 @@ class TwoHosts(Mixed):
         bodies = (row["body"] for row in self.receiver.pages() if row["path"] == path)
         return [body for body in bodies if body["tocsin"]["title"] == "HostDown" and body["tocsin"]["event"] == event]
 
-    def answer_the_other_host(self, node: str) -> None:
-        """db1 is silenced. db2 pages, is acknowledged at the node, and recovers."""
+    def states_at_edge(self) -> dict[str, str]:
+        """Returns the incident's state in the mirror that the edge has stored from each global node."""
+        incident = self.messages("/pager")[0]["tocsin"]["incident"]
+        with tempfile.TemporaryDirectory() as copy:  # The edge locks its database.
+            for name in ("tocsin.db-wal", "tocsin.db"):
+                shutil.copy(self.path(f"data-{SITE}-e1/{name}"), copy)
+            with closing(sqlite3.connect(Path(copy, "tocsin.db"))) as db:
+                mirrors = [json.loads(value) for (value,) in db.execute("SELECT value FROM rows WHERE kind = ?", (MIRROR_ROW,))]
+        return {mirror["origin"]: json.loads(mirror["body"])["state"] for mirror in mirrors if mirror["incident"] == incident}
+
+    def page_the_other_host(self) -> str:
+        """db1 is silenced, and db2 pages. Returns the path of the incident."""
         silence = {"matchers": [{"name": "host", "value": "db1", "isRegex": False}], "createdBy": "a", "comment": "b",
                    "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2100-01-01T00:00:00Z"}
         assert request(self.edge_url(SITE, "e1") + "/api/v2/silences", silence)[0] == 200
         self.post("db1")
         self.post("db2")
-        path = "/api/v1/incidents/" + wait_for("the page for db2", PATIENCE_S, lambda: self.messages("/pager"))[0]["tocsin"]["incident"]
+        return "/api/v1/incidents/" + wait_for("the page for db2", PATIENCE_S, lambda: self.messages("/pager"))[0]["tocsin"]["incident"]
+
+    def answer_the_other_host(self, node: str) -> None:
+        self.answer_and_recover(node, self.page_the_other_host())
+
+    def answer_and_recover(self, node: str, path: str) -> None:
         assert self.ask(node, f"{path}/ack", {})[0] in (200, 202)
         running = [name for name in self.globals if name in self.processes]
         wait_for("the acknowledgement", PATIENCE_S, lambda: all(self.states(name).get("HostDown") == "acknowledged" for name in running))
@@ -102,7 +122,21 @@ def test_after_a_rollback_that_follows_the_resolved_notification(c: TwoHosts) ->
 @pytest.mark.parametrize("notified", [False, True], ids=["in_the_gap", "after_the_notification"])
 def test_with_an_edge_of_the_release_on_standby(c: TwoHosts, notified: bool) -> None:
     c.answer_the_other_host(c.launch()[0])
+    # While any mirror shows a run, an edge of the release waits for that run's next step, as it does with its own global nodes.
+    wait_for("the resolve at the edge", PATIENCE_S, lambda: set(c.states_at_edge().values()) == {"resolved"})
     if notified:
         wait_for("the resolved notification", PATIENCE_S, lambda: c.messages("/pager", "resolved"))
+    c.cut(SITE)
+    c.end_silence_and_expect_page("/standby")
+
+
+def test_an_upgraded_edge_on_standby_pages_despite_an_outdated_mirror(c: TwoHosts) -> None:
+    c.upgraded.add(f"{SITE}/e1")
+    holder, peer = c.launch()
+    path = c.page_the_other_host()
+    wait_for("the peer's mirror", PATIENCE_S, lambda: c.states_at_edge().get(peer) == "triggered")
+    c.kill(peer)
+    c.answer_and_recover(holder, path)
+    wait_for("the resolve at the edge", PATIENCE_S, lambda: c.states_at_edge() == {holder: "resolved", peer: "triggered"})
     c.cut(SITE)
     c.end_silence_and_expect_page("/standby")
