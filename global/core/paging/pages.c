@@ -247,6 +247,7 @@ struct page *pages_next_of(const struct incident *i, const struct step_page *ste
 {
     struct page *p = after != NULL ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&i->pages);
 
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): free_page unlinks a page before it is freed */
     while (p != NULL && (strcmp(p->target, step_page->target) != 0 ||
                          !reason_eq(&p->reason, &step_page->reason)))
         p = TAILQ_NEXT(p, link);
