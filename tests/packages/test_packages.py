@@ -236,7 +236,7 @@ def renew_by_timer(admin, directory):
 
 def upgrade(host, folder, *names):
     files = [shutil.copy(d, host.path("/root")).replace(host.root, "") for d in debs(folder, *names)]
-    host.run(f"apt-get install -qq -y {' '.join(files)}")
+    host.run(f"apt-get install -qq -y -o Dpkg::Options::=--force-confold {' '.join(files)}")
 
 
 def held(client, options=""):
@@ -293,12 +293,13 @@ def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts
             receiver = Receiver(PORT, os.path.join(FOLDER, "pages.jsonl"), host=netns.HUB)
         d = Deployment("upgrade", net, bare, old, new, hosts)
         d.generate()
-        # The released version has no users, schedules or standby.
+        # Leave out the settings that the released version does not support.
         for host in d.globals:
             edit(d.admin, f"{HOME}/tocsin/{host.name}/global.yml",
-                 "teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]", remove=["users", "schedules"])
+                 "teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]",
+                 remove=["users", "schedules", "access", "editing", "profiles", "rosters", "shift_notices"])
         for host in d.edges:
-            edit(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", remove=["standby", "receivers"])
+            edit(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", remove=["standby", "receivers", "heartbeats"])
         d.start()
         client = d.edges[-1]  # Its tocsinctl is upgraded together with the nodes.
         d.log_in(client)
