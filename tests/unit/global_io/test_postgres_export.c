@@ -59,14 +59,15 @@ static bool next_client_requests(struct world *w, const char *database)
     return n > 0 && memmem(startup, (size_t)n, database, strlen(database)) != NULL;
 }
 
-/* The linker option --wrap redirects the write calls in postgres_export.c to __wrap_write. */
+/* The linker option --wrap redirects all of tocsin's write calls to __wrap_write. */
 /* NOLINTBEGIN(*-reserved-identifier,cert-dcl*,*-identifier-naming): named by the linker */
 ssize_t __real_write(int fd, const void *data, size_t n);
 ssize_t __wrap_write(int fd, const void *data, size_t n);
 /* NOLINTEND(*-reserved-identifier,cert-dcl*,*-identifier-naming) */
 
-/* If set, the next wake-up is delayed until the thread has seen the new configuration by itself. */
-static struct world *delayed_wake;
+/* If set, the next wake-up is delayed until the thread has seen the new configuration by itself.
+ * The variable is thread-local, because that thread also calls write when it logs an error. */
+static _Thread_local struct world *delayed_wake;
 
 ssize_t __wrap_write(int fd, const void *data, size_t n)
 {
