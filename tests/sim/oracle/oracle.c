@@ -61,8 +61,7 @@ void judge(struct watch *w, enum rule rule, const char *check, int user, enum ou
 
 const struct message *page_behind(const struct record *r, const struct message *m, int incident)
 {
-    for (const struct message *o = m;
-         m->node >= G1 && !HAS(m->subjects, incident) && o-- > r->messages.v;) {
+    for (const struct message *o = m; !HAS(m->subjects, incident) && o-- > r->messages.v;) {
         if (o->to == m->to && o->method == m->method && HAS(o->subjects, incident) &&
             (o->is_page || (o->incidents == 0 && HAS(m->earlier, incident))))
             return o;

@@ -64,6 +64,5 @@ void oracle_judge(const struct record *r, struct verdict *ret);
 void named_judge(const struct record *r, struct verdict *v);
 /* Fails each alarm of the safety net that no fault explains. */
 void safety_net_judge(const struct record *r, struct verdict *v);
-/* Returns the earlier page for the incident if the global tier's digest only refers to it, and
- * otherwise `m`. */
+/* Returns the earlier page for the incident if a digest only refers to it, and otherwise `m`. */
 const struct message *page_behind(const struct record *r, const struct message *m, int incident);
