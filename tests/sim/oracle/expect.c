@@ -555,7 +555,11 @@ static void note_missed_resolve(struct watch *w, const struct event *e)
 {
     int alert = __builtin_ctz(e->alerts);
 
-    if (w->declared.pair || w->declared.once || w->posts[alert]->starts == e->starts)
+    if (w->declared.pair)
+        return;
+    /* A sender that posts once has no startsAt, but the edge that accepted its resolve may have
+     * passed that on since. */
+    if (w->declared.once ? !(w->doubtful & e->alerts) : w->posts[alert]->starts == e->starts)
         return;
     w->posts[alert] = e;
     w->unseen_gap_at = w->now;
