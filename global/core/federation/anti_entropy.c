@@ -97,7 +97,7 @@ static void put_have(struct json_writer *w, const struct stream *s,
     json_close_object(w);
 }
 
-static void send_response(struct global *g, const struct engine_request *r, const struct stream *s,
+static void send_response(struct global *g, const struct engine_request *r, struct stream *s,
                           bool comparable, const struct checksums *edge, struct out *out)
 {
     uint64_t local_sums[DIGEST_BUCKETS];
@@ -107,6 +107,7 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     json_key(w, "match");
     if (comparable && checksums_match(edge, local_sums)) {
         node_modules(g)->federation_counts->digests_matched++;
+        s->digest_matched = true;
         json_add_bool(w, true);
         json_put_bool(w, "totals", true);
     } else if (!comparable || edge->only_total) {

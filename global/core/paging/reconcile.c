@@ -152,14 +152,15 @@ void reconcile_schedule(struct global *g, struct incident *i)
 
 int64_t incident_backlog_mono(const struct global *g, const struct incident *i)
 {
-    bool is_from_backup =
-        node_context(g)->regressed && i->step_received_mono_ms <= node_context(g)->started_mono_ms;
     const struct report *report;
 
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         const struct stream *s = report->stream;
-        int64_t until_ms = s->site->duty_since_mono_ms +
-                           (s->last_heard_mono_ms < 0 ? TAKEOVER_MS : BACKLOG_WAIT_MS);
+        /* R1: the report may be from a backup, and another edge may have granted the duty. */
+        bool is_from_backup = node_context(g)->regressed && !s->digest_matched;
+        int64_t until_ms =
+            s->site->duty_since_mono_ms +
+            (is_from_backup || s->last_heard_mono_ms < 0 ? TAKEOVER_MS : BACKLOG_WAIT_MS);
 
         if (s->site->duty && until_ms > node_now(g).mono_ms &&
             (is_from_backup ||

@@ -146,6 +146,7 @@ struct stream {
     /* Node that pages for the stream's edge group while it is unreachable, or "" if it is
      * reachable. See paging/unreachable_sites.h. */
     char unreachable_pager[IDENTITY_NAME_MAX + 1];
+    bool digest_matched; /* A digest has confirmed the stream's reports since this node started. */
 
     /* Values from the edge's last heartbeat. */
     char boot[STREAM_BOOT_MAX + 1];

@@ -184,30 +184,58 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
     }
 }
 
-/* The backup has a firing alert with an overdue step. The site's second edge grants paging duty
- * before the first one has reported whether the alert still fires. */
+/* Restores a backup that has a firing alert of the site's first edge, with an overdue step. */
+static void restore_with_overdue_step(struct world *w)
+{
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
+    grant(w, fra_e1, UUID_A);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
+    deliver_all(w);
+    engine_free(w->engine);
+    w->now.mono_ms += 130 * MS_PER_S;
+    w->now.wall_ms += 130 * MS_PER_S;
+    world_start(w, "00000000000000b2", true);
+}
+
+/* The site's second edge grants paging duty before the first one has reported whether the alert
+ * still fires. A heartbeat of the first edge says nothing about that. */
 static void a_step_from_a_backup_waits_for_the_edge_of_its_alert(void **state)
 {
     (void)state;
-    for (int resolves = 0; resolves < 2; resolves++) {
-        struct world w;
+    for (int has_heartbeat = 0; has_heartbeat < 2; has_heartbeat++) {
+        for (int resolves = 0; resolves < 2; resolves++) {
+            struct world w;
 
-        world_init_config(&w, "g1", ONE_NODE_CONFIG);
-        grant(&w, fra_e1, UUID_A);
-        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-        deliver_all(&w);
-        engine_free(w.engine);
-        w.now.mono_ms += 130 * MS_PER_S;
-        w.now.wall_ms += 130 * MS_PER_S;
-        world_start(&w, "00000000000000b2", true);
-        grant(&w, fra_e2, UUID_B);
-        advance(&w, 300);
-        if (resolves)
-            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-        advance(&w, 5 * MS_PER_S);
-        assert_int_equal(pages_to(&w, "http://lead/"), !resolves);
-        world_clear(&w);
+            restore_with_overdue_step(&w);
+            if (has_heartbeat)
+                (void)world_heartbeat(&w, fra_e1, UUID_A, 2, "");
+            grant(&w, fra_e2, UUID_B);
+            advance(&w, 4 * MS_PER_S);
+            if (resolves)
+                SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+            advance(&w, 1300);
+            assert_int_equal(pages_to(&w, "http://lead/"), !resolves);
+            world_clear(&w);
+        }
     }
+}
+
+static void a_step_from_a_backup_does_not_wait_after_a_matching_digest(void **state)
+{
+    struct world w;
+    char body[200];
+
+    (void)state;
+    restore_with_overdue_step(&w);
+    (void)snprintf(body, sizeof(body),
+                   "{\"v\":1,\"stream\":\"" UUID_A
+                   "\",\"epoch\":1,\"high\":1,\"total\":\"%016lx\"}",
+                   hash_mix(1, 1));
+    assert_answer(&w, world_post(&w, fra_e1, "digests", body), 200, "\"match\":true");
+    grant(&w, fra_e2, UUID_B);
+    advance(&w, 300);
+    assert_int_equal(pages_to(&w, "http://lead/"), 1);
+    world_clear(&w);
 }
 
 int main(void)
@@ -219,6 +247,7 @@ int main(void)
         cmocka_unit_test(a_forced_resolve_survives_the_restore_of_the_edge),
         cmocka_unit_test(a_forced_resolve_survives_the_restore_of_a_global_node),
         cmocka_unit_test(a_step_from_a_backup_waits_for_the_edge_of_its_alert),
+        cmocka_unit_test(a_step_from_a_backup_does_not_wait_after_a_matching_digest),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
