@@ -188,7 +188,7 @@ def test_a_waiting_alert_pages_although_its_edge_has_died(site):
 
 
 @pytest.mark.parametrize("path", ["/person", pytest.param("/standby", marks=pytest.mark.skipif(
-    not os.environ.get("TOCSIN_LONG"), reason="waits for standby to begin"))])
+    os.environ.get("TOCSIN_LONG") != "1", reason="waits for standby to begin"))])
 def test_only_an_alert_that_outlasts_an_honored_wait_pages_across_a_crash(site, path):
     site.begin(HONORED + """\
 receivers: [{name: standby, digest: false, webhook_configs: [{url: "@RECEIVER@/standby"}]}]

@@ -47,7 +47,7 @@ def test_a_load_balancer_takes_turns(d, turns):
     d.expect("ok")
 
 
-@pytest.mark.skipif(not os.environ.get("TOCSIN_LONG"), reason="waits for several resends")
+@pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="waits for several resends")
 def test_prometheus_behind_a_round_robin_proxy(d):
     fetched, turns = Path(os.environ["FETCHED"]).resolve(), itertools.cycle(["fra1/e1", "fra1/e2"])
     fetched.mkdir(parents=True, exist_ok=True)

@@ -12,7 +12,7 @@ import web_checks
 from web_catalog import OBSERVER
 
 SIZES = {"phone": (360, 740), "desktop": (1280, 900)}
-TESTED_SIZES = list(SIZES) if os.environ.get("TOCSIN_LONG") else ["phone"]  # The tests without a size use the desktop.
+TESTED_SIZES = list(SIZES) if os.environ.get("TOCSIN_LONG") == "1" else ["phone"]  # Tests without a size use the desktop.
 
 
 @pytest.fixture(scope="module")

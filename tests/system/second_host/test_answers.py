@@ -13,7 +13,7 @@ import pytest
 from cluster import wait_for
 from one_phone import PATIENCE_S, SITE, OnePhone, hosts_of
 
-long_form = pytest.mark.skipif(not os.environ.get("TOCSIN_LONG"), reason="takes more than a minute; set TOCSIN_LONG=1")
+long_form = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="takes more than a minute; set TOCSIN_LONG=1")
 
 
 @pytest.fixture(name="c")
