@@ -15,6 +15,7 @@ import pytest
 
 import told
 from mixed import HOUR, LONG, PATIENCE_S, TIMERS, Cluster, Run, fetch_alertmanager, free_port_base, request, silence, wait_for
+from seeds import choose_seed
 
 PORTS = 80  # for a cluster
 PEER_TIMEOUT_S, INTERVAL_S = (3, 30) if LONG else (1, 5)
@@ -231,7 +232,7 @@ def roll(run, alertmanagers, edges, turns, places=("00", "0N", "zz"), strict=Fal
     """The faults that are not Alertmanager's own; strict: theirs, too."""
     with Cluster(run, alertmanagers, edges, timers=TIMERS_HERE, config=CONFIG) as c:
         c.settle()
-        seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
+        seed = choose_seed()
         print(f"{run.folder}: SEED={seed}", flush=True)
         rolling = Rolling(run, c, seed)
         try:

@@ -154,8 +154,8 @@ class KillRun:
 
     latency = LATENCY_S
 
-    def __init__(self, folder, programs, seed=None, environment=None, sites=None, mesh=False, global_yml=GLOBAL_YML + LASTING_ACKS):
-        self.seed = seed if seed is not None else random.randrange(1 << 32)
+    def __init__(self, folder, programs, seed, environment=None, sites=None, mesh=False, global_yml=GLOBAL_YML + LASTING_ACKS):
+        self.seed = seed
         print(f"seed {self.seed}", flush=True)
         self.random, self.folder = random.Random(self.seed), folder
         self.sites = sites or SITES

@@ -70,7 +70,7 @@ class Shifts(threading.Thread):
 
 
 class PeopleRun(KillRun):
-    def __init__(self, folder, programs, seed=None):
+    def __init__(self, folder, programs, seed):
         super().__init__(folder, programs, seed, sites={SITE: ["e1", "e2"]}, mesh=True, global_yml=GLOBAL_YML)
         self.shifts = Shifts(self)
 

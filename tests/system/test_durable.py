@@ -10,6 +10,7 @@ import time
 import pytest
 
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
+from seeds import choose_seed
 
 ROUNDS = 100 if os.environ.get("TOCSIN_LONG") == "1" else 20
 GROUPS, INSTANCES = 6, 4
@@ -39,7 +40,7 @@ class Run:
     """One edge of a federation whose global node never answers: so a change answered 200 is on its disk."""
 
     def __init__(self, folder):
-        self.seed = os.environ.get("SEED") or random.randrange(1 << 32)
+        self.seed = choose_seed()
         print(f"seed {self.seed}", flush=True)
         self.random = random.Random(str(self.seed))
         self.cluster = Cluster(folder, os.environ["PROGRAMS"], free_port_base(10), {"fra1": ["e1"]}, ["g1"])

@@ -4,12 +4,13 @@ import os
 import time
 
 from kill_run import KillRun
+from seeds import choose_seed
 
 KILLS = 200 if os.environ.get("TOCSIN_LONG") == "1" else 20
 
 
 def test_kills_lose_and_repeat_nothing(tmp_path):
-    with KillRun(tmp_path, os.environ["PROGRAMS"], os.environ.get("SEED")) as run:
+    with KillRun(tmp_path, os.environ["PROGRAMS"], choose_seed()) as run:
         run.start()
         began = time.monotonic()
         run.kill_at_random(KILLS, KILLS)

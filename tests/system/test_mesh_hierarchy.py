@@ -4,6 +4,7 @@ a reason. TOCSIN_LONG=1: 100 faults of each kind. SEED=N picks the same ones aga
 import os
 
 from kill_run import GLOBALS, KillRun
+from seeds import choose_seed
 
 FAULTS = 100 if os.environ.get("TOCSIN_LONG") == "1" else 3
 SITE = "fra1"
@@ -31,7 +32,7 @@ def stand_still(run, _number):
 
 
 def test_kills_and_cuts_lose_and_repeat_nothing(tmp_path):
-    with KillRun(tmp_path, os.environ["PROGRAMS"], os.environ.get("SEED"), sites={SITE: ["e1", "e2", "e3"]}, mesh=True) as run:
+    with KillRun(tmp_path, os.environ["PROGRAMS"], choose_seed(), sites={SITE: ["e1", "e2", "e3"]}, mesh=True) as run:
         run.start()
         faults = [(f, i) for f in (kill, cut, stand_still) for i in range(FAULTS)]
         run.random.shuffle(faults)

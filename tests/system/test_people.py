@@ -4,12 +4,13 @@ import os
 import time
 
 from people_run import PeopleRun
+from seeds import choose_seed
 
 FAULTS = 200 if os.environ.get("TOCSIN_LONG") == "1" else 10
 
 
 def test_kills_and_cuts_page_the_right_people_once(tmp_path):
-    with PeopleRun(tmp_path, os.environ["PROGRAMS"], os.environ.get("SEED")) as run:
+    with PeopleRun(tmp_path, os.environ["PROGRAMS"], choose_seed()) as run:
         run.start()
         began = time.monotonic()
         for number in range(FAULTS):

@@ -3,13 +3,14 @@ switched off that must lose alerts, or the test could not see a loss. TOCSIN_LON
 import os
 
 from kill_run import KillRun
+from seeds import choose_seed
 
 KILLS = 200 if os.environ.get("TOCSIN_LONG") == "1" else 20
 DISK = {"LD_PRELOAD": os.environ["CRASHVFS"], "ASAN_OPTIONS": "verify_asan_link_order=0", "CRASHVFS_WRITEBACK": "1000"}
 
 
 def test_power_failures_lose_and_repeat_nothing(tmp_path):
-    with KillRun(tmp_path, os.environ["PROGRAMS"], os.environ.get("SEED"), DISK) as run:
+    with KillRun(tmp_path, os.environ["PROGRAMS"], choose_seed(), DISK) as run:
         run.start()
         run.kill_at_random(KILLS, KILLS)
         run.settle()

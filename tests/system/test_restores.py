@@ -10,6 +10,7 @@ import time
 
 import check_history
 from kill_run import GLOBALS, LATENCY_S, KillRun, Load, post, rfc3339
+from seeds import choose_seed
 
 BACKUPS, RESTORES = (200, 50) if os.environ.get("TOCSIN_LONG") == "1" else (15, 5)
 REPEAT_S = 3          # a Prometheus repeats what fires, and for a while what has ended
@@ -116,7 +117,7 @@ class BackupRun(KillRun):
 
 
 def test_restored_nodes_lose_and_repeat_nothing(tmp_path):
-    with BackupRun(tmp_path, os.environ["PROGRAMS"], os.environ.get("SEED"), mesh=True) as run:
+    with BackupRun(tmp_path, os.environ["PROGRAMS"], choose_seed(), mesh=True) as run:
         run.start()
         plan = [True] * RESTORES + [False] * (BACKUPS - RESTORES)
         run.random.shuffle(plan)
