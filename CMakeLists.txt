@@ -143,6 +143,10 @@ file(GLOB openapi CONFIGURE_DEPENDS common/openapi/*)
 tocsin_embed(common/core/web/openapi.c ${openapi})
 set_source_files_properties(common/core/web/openapi.c PROPERTIES
     COMPILE_DEFINITIONS "OPENAPI_DIRECTORY=\"${CMAKE_SOURCE_DIR}/common/openapi\"")
+file(GLOB templates CONFIGURE_DEPENDS common/core/template/defaults/*.tmpl)
+tocsin_embed(common/core/template/defaults/defaults.c ${templates})
+set_source_files_properties(common/core/template/defaults/defaults.c PROPERTIES
+    COMPILE_DEFINITIONS "TEMPLATE_DIRECTORY=\"${CMAKE_SOURCE_DIR}/common/core/template/defaults\"")
 tocsin_library(edge_core edge/core)
 target_link_libraries(edge_core PUBLIC core PkgConfig::LZ4)
 tocsin_library(global_core global/core)

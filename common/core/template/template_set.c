@@ -104,15 +104,23 @@ uint64_t template_set_hash(const struct template_set *s)
     return s->hash;
 }
 
-void template_set_add_defaults(struct template_set *s)
+/* The directory keeps the name apart from those of the user's files. */
+static void add_default(struct template_set *s, const char *name, struct str text)
 {
     struct err err = {0};
-    struct buf b CLEARED = BUF_EMPTY;
-    int rc;
+    int rc = template_set_add(s, arena_fmt(s->arena, "defaults/%s", name), text, &err);
 
-    defaults_add_source(&b);
-    rc = template_set_add(s, STR(DEFAULTS_NAME), buf_str(&b), &err);
     assert(rc == 0);
+}
+
+void template_set_add_defaults(struct template_set *s)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (const struct default_template_file *f = default_template_files; f->name != NULL; f++)
+        add_default(s, f->name, str_from(f->text));
+    defaults_add_group_email(&b);
+    add_default(s, "group_email", buf_str(&b));
 }
 
 static struct str base_name(struct str path)

@@ -249,20 +249,14 @@ static void add_lines(struct buf *b, const struct line *v, size_t n)
         buf_add_fmt(b, "%*s%s\n", (int)v[i].indent, "", v[i].text);
 }
 
-void defaults_add_email(struct buf *b)
+void defaults_add_group_email(struct buf *b)
 {
-    buf_add_str(b, STR(IF_PAGE CALL("__tocsin_mail")));
-    buf_add_str(b, STR("{{ else if " IS_USER_NOTICE " }}" CALL("__tocsin_news")));
-    buf_add_str(b, STR("{{ else if eq .NotificationReason \"test\" }}" CALL("__tocsin_news")));
-    buf_add_str(b, STR("{{ else }}"));
+    buf_add_str(b, STR("{{ define \"__tocsin_group_mail\" }}"));
     add_lines(b, head, ARRAY_SIZE(head));
     add_lines(b, frame, ARRAY_SIZE(frame));
     add_lines(b, content, ARRAY_SIZE(content));
     add_lines(b, foot, ARRAY_SIZE(foot));
-    buf_add_str(b, STR("{{ end }}"));
-}
-
-void defaults_add_email_alert(struct buf *b)
-{
+    buf_add_str(b, STR("{{ end }}{{ define \"__tocsin_email_alert\" }}"));
     add_lines(b, alert, ARRAY_SIZE(alert));
+    buf_add_str(b, STR("{{ end }}"));
 }
