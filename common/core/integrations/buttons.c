@@ -65,5 +65,5 @@ bool notice_starts_message(const struct notice *n)
 
 struct str message_to_update(const struct integration_call *c)
 {
-    return notice_starts_message(c->notice) ? STR_EMPTY : c->buttons.page_handle;
+    return notice_starts_message(c->notice) ? STR_EMPTY : c->page_handle;
 }

@@ -48,7 +48,6 @@ struct message_buttons {
     struct str token; /* Sent back with each press. Empty if the message gets no buttons. */
     struct str url;   /* Where a phone posts the token. */
     int64_t snooze_ms;
-    struct str page_handle; /* For a follow-up, the `handle` of the latest page, or "". */
 };
 
 #define MESSAGE_HANDLE_MAX 128
@@ -87,6 +86,7 @@ struct integration_call {
     /* Identifies the accepted page at the service, so that it can be updated or polled later. It is
      * empty unless the integration needs it, and has at most MESSAGE_HANDLE_MAX bytes. */
     struct str handle;
+    struct str page_handle; /* Set by the sender of a follow-up to the latest `handle`, or "". */
     /* The remaining members are internal state of integration_build. */
     const struct integration *integration;
     struct str template_error; /* Error from the first template that failed. */

@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
+#include "common/core/integrations/services/registry.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
@@ -31,6 +32,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct tracked_page_row, "begun", sending, .optional = true),
     JSON_FIELD(struct tracked_page_row, "resolved_at_ms", resolved_wall_ms, .optional = true),
     JSON_FIELD(struct tracked_page_row, "address", address, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "handle", handle, .optional = true),
     JSON_FIELD(struct tracked_page_row, "open_until_ms", open_until_wall_ms, .optional = true),
     JSON_FIELD(struct tracked_page_row, "reopens", reopens, .optional = true),
     JSON_FIELD(struct tracked_page_row, "flapping", flapping, .optional = true),
@@ -63,6 +65,13 @@ void tracked_page_store(const struct followup_message *p, struct out *out)
         json_add_hex(&w, p->alerts[n]);
     json_close_array(&w);
     out_put(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id), json_end(&w));
+}
+
+/* The other services use handles for buttons, which standby pages do not have. */
+void tracked_page_save_handle(struct tracked_page_row *r, const struct attempt *sent)
+{
+    if (sent->to->integration == &integration_slack && sent->call->handle.n > 0)
+        str_copy(r->handle, sizeof(r->handle), sent->call->handle);
 }
 
 void tracked_page_record_sent(struct followup_message *p, struct now now, struct out *out)
@@ -201,14 +210,18 @@ void standby_followups_track(struct edge *e, struct standby_incident *i,
     if (to->integration->keeps_pages)
         str_copy(row.key, sizeof(row.key), message_key(page->call));
     str_copy(row.address, sizeof(row.address), page->call->address);
-    row.self_repeating = !to->integration->keeps_pages && page->call->escalates_ms > 0;
+    tracked_page_save_handle(&row, page);
+    row.self_repeating =
+        row.handle[0] != '\0' || (!to->integration->keeps_pages && page->call->escalates_ms > 0);
     row.open_until_wall_ms = open_ms > 0 ? now.wall_ms + open_ms : 0;
     earlier = sent_page_find(&i->facts.paged, row.receiver, row.integration, row.key);
     if (earlier != NULL) {
         if (page->call->continues_open_page || message->digest_id != 0)
             row.open_until_wall_ms = earlier->message->r.open_until_wall_ms;
-        if (message->digest_id != 0)
+        if (message->digest_id != 0) {
             memcpy(row.address, earlier->message->r.address, sizeof(row.address));
+            memcpy(row.handle, earlier->message->r.handle, sizeof(row.handle));
+        }
         row.self_repeating |= earlier->message->r.self_repeating;
     }
     p = add_page(t, i, &row, now.mono_ms, out);

@@ -38,11 +38,12 @@ struct tracked_page_row {
     int64_t resolved_wall_ms;
     /* Where in the service the page was sent (see pinned_destination.h). */
     char address[PAGE_ADDRESS_MAX + 1];
+    char handle[MESSAGE_HANDLE_MAX + 1]; /* The Slack message that follow-ups update, or "". */
     /* Until this time, a repeated page continues the open alert in the service instead of opening a
      * new one. */
     int64_t open_until_wall_ms;
-    /* The recipient's app repeats the page until a follow-up cancels it, so follow-ups are not
-     * combined into digests. */
+    /* The recipient's app repeats the page until a follow-up cancels it, or follow-ups update the
+     * page in place. Either way, they are not combined into digests. */
     bool self_repeating;
     unsigned reopens; /* Number of times that NOTICE_REOPENED was sent. */
     bool flapping;    /* The incident has reopened after its resolved notification. */
@@ -81,6 +82,8 @@ static inline struct followup_message *page_of(struct outbox_message *m)
  * which case the row is kept. */
 void tracked_page_drop(struct standby_followups *t, struct followup_message *p, struct out *out);
 void tracked_page_store(const struct followup_message *p, struct out *out);
+/* Saves the handle of the message that `sent` has posted, if follow-ups can update that message. */
+void tracked_page_save_handle(struct tracked_page_row *r, const struct attempt *sent);
 /* Adds the incident's firing alerts to the list of alerts in the page's follow-ups. */
 void tracked_page_add_alerts(const struct edge *e, struct followup_message *p);
 /* Records that the receiver has received the follow-up p->event, or may have received it. */

@@ -37,6 +37,7 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
 
     if (result == ATTEMPT_ACCEPTED) {
         t->count.sent[p->event]++;
+        tracked_page_save_handle(&p->r, &m->attempt);
         OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
                 KV("incident", (const char *)p->r.shown_id),
                 KV("target", (const char *)p->r.receiver), KV("what", notice_event_name(p->event)),
@@ -122,6 +123,7 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
                                   struct out *out)
 {
     record_sending(page_of(m), out);
+    m->call.page_handle = arena_str(m->call.arena, str_from(page_of(m)->r.handle));
     return tracked_page_notice(e, page_of(m), now, m->call.arena);
 }
 
@@ -195,6 +197,7 @@ static void schedule(struct standby *s, const struct decide_input *in, struct fo
     }
     outbox_cancel(&s->followups.outbox, &p->outgoing, out);
     p->outgoing.attempt.maybe_delivered = false;
+    p->outgoing.attempt.tries = 0;
     p->event = next.event;
     /* Outside standby, no page can take the place of the notification. */
     p->due_mono_ms = next.event == NOTICE_REOPENED && !s->on ? STANDBY_LONG_AGO : next.due_mono_ms;

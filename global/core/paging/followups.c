@@ -390,7 +390,8 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
     struct str what = str_from(notice_event_name(m->event));
 
     node_modules(g)->followups->counts.sent[m->event]++;
-    service_page_set_handle(g, m->to, m->outgoing.call.handle, out_arena(out));
+    if (m->to->page_count == m->pages_n) /* Otherwise, a later page has the latest handle. */
+        service_page_set_handle(g, m->to, m->outgoing.call.handle, out_arena(out));
     OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
@@ -479,6 +480,7 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
 
     if (m->event == NOTICE_REOPENED)
         named_record_message(g, m->incident, m->to->target, str_from(m->to->key));
+    outgoing->call.page_handle = service_page_handle(g, m->to, outgoing->call.arena);
     return followup_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
                            m->to_current_key, m->outgoing.call.arena);
 }
@@ -500,12 +502,7 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
 static struct message_buttons buttons(void *g, struct outbox_message *outgoing,
                                       const struct integration_call *call)
 {
-    const struct followup_message *m = message_of(outgoing);
-    struct message_buttons ret = buttons_for_message(g, m->incident, outgoing->attempt.to, call);
-
-    if (call->notice->page->digest == NULL)
-        ret.page_handle = service_page_handle(g, m->to, call->arena);
-    return ret;
+    return buttons_for_message(g, message_of(outgoing)->incident, outgoing->attempt.to, call);
 }
 
 /* Returns the key of the open next occurrence if the follow-up would give a person a false

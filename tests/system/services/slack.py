@@ -1,8 +1,9 @@
-"""Slack's chat.postMessage, as a bot calls it: https://api.slack.com/methods/chat.postMessage"""
+"""Slack's chat.postMessage and chat.update, as a bot calls them: https://docs.slack.dev/reference/methods/chat.update"""
 import json
 
 TOKEN = "xoxb-0123-abcd"
 MEMBERS = {"channel", "username", "icon_emoji", "icon_url", "link_names", "text", "attachments"}
+CHANNELS = {"#ops": "C024BE91L", "U0ANN": "D069C7QFK"}
 PARTS = {"title", "title_link", "pretext", "text", "fallback", "callback_id", "fields", "actions", "image_url", "thumb_url",
          "footer", "color", "mrkdwn_in"}
 COLOURS = {"danger": "firing", "warning": "acknowledged", "good": "resolved"}
@@ -25,6 +26,7 @@ BUSY = (200, {"Content-Type": "application/json; charset=utf-8"}, '{"ok": false,
 class Service:
     def __init__(self):
         self.seen = []
+        self.messages = {}  # The current state of each message outside a thread, by its channel ID and timestamp.
 
     def check_attachment(self, part):
         assert set(part) <= PARTS, f"an attachment has {set(part)}"
@@ -39,16 +41,28 @@ class Service:
             assert action["type"] == "button" and action["text"] and action["url"], action
 
     def answer(self, method, path, headers, body):
-        assert (method, path) == ("POST", "/api/chat.postMessage"), f"{method} {path}"
+        assert method == "POST" and path in ("/api/chat.postMessage", "/api/chat.update"), f"{method} {path}"
         assert headers["Content-Type"] == "application/json", headers["Content-Type"]
         assert headers.get_all("Authorization") == [f"Bearer {TOKEN}"], "invalid_auth"
-        message = json.loads(body)
-        assert set(message) <= MEMBERS and message["channel"] == "#ops", message
+        answer = self.store(json.loads(body), is_update=path == "/api/chat.update")
+        return 200, {"Content-Type": "application/json; charset=utf-8"}, json.dumps(answer)
+
+    def store(self, message, is_update):
+        assert set(message) <= MEMBERS | {"ts" if is_update else "thread_ts"}, message
+        channel = message["channel"] if is_update else CHANNELS.get(message["channel"], message["channel"])
+        assert channel in CHANNELS.values(), "channel_not_found"
         [part] = message["attachments"]
         self.check_attachment(part)
-        self.seen.append({"status": COLOURS[part["color"]], "text": part["title"] + part["text"]})
-        answer = {"ok": True, "channel": "C024BE91L", "ts": f"1503435956.{len(self.seen):06}"}
-        return 200, {"Content-Type": "application/json; charset=utf-8"}, json.dumps(answer)
+        shown = {"status": COLOURS[part["color"]], "text": part["title"] + part["text"]}
+        ts = message["ts"] if is_update else f"1503435956.{len(self.seen) + 1:06}"
+        if is_update and (channel, ts) not in self.messages:
+            return {"ok": False, "error": "message_not_found"}
+        if "thread_ts" in message:
+            self.messages[channel, message["thread_ts"]]["replies"].append(shown["status"])
+        else:
+            self.messages.setdefault((channel, ts), {"replies": []}).update(shown)
+        self.seen.append(shown)
+        return {"ok": True, "channel": channel, "ts": ts}
 
     def said(self):
         return self.seen

@@ -1,7 +1,9 @@
 /* The Slack integration. It posts a message with one attachment, either to an incoming webhook or
  * as a bot through chat.postMessage. With update_message, later notifications edit that message
- * through chat.update. With post_updates_to_thread, they are posted as replies to it. With
- * buttons, the follow-ups of a page that a bot has posted always edit the page. */
+ * through chat.update. With post_updates_to_thread, they are posted as replies to it.
+ *
+ * A page is always a new message, because an edit notifies no one. If a bot has posted the page,
+ * its follow-ups edit it by default. */
 #include "common/core/integrations/services/slack.h"
 #include "common/base/arrays.h"
 #include "common/base/text/search.h"
@@ -209,6 +211,8 @@ static int find_target(const struct integration_call *call, const struct slack_c
 #define KEPT_CHANNEL "channelId"
 /* Limit for a stored timestamp or channel ID. Slack's are about 20 bytes. */
 #define KEPT_BYTES_MAX 128
+/* A follow-up is posted as a new message after this many temporary failures. */
+#define UPDATE_TRIES_MAX 3
 
 /* The requests that an attempt can make. If both update_message and post_updates_to_thread are set,
  * STEP_POST is followed by STEP_COPY, so that the thread keeps the original text, and STEP_UPDATE
@@ -227,6 +231,21 @@ static bool has_first_message(const struct integration_call *call)
            labels_get(call->receiver_data, STR(KEPT_TS)).n > 0;
 }
 
+static enum step first_step_for_incident(const struct integration_call *call)
+{
+    const struct slack_config *c = call->config;
+
+    if (message_to_update(call).n == 0 || call->retries >= UPDATE_TRIES_MAX)
+        return STEP_POST;
+    /* A follow-up on standby has no link, so an edit would remove a link that is still needed. */
+    if (notice_is_ack(call->notice) && call->notice->page->url.n == 0)
+        return STEP_REPLY;
+    /* Only an edit removes outdated buttons. */
+    if (c->buttons || c->update_message)
+        return STEP_UPDATE;
+    return c->post_updates_to_thread ? STEP_REPLY : STEP_UPDATE;
+}
+
 static struct flow *flow_of(struct integration_call *call)
 {
     const struct slack_config *c = call->config;
@@ -235,7 +254,9 @@ static struct flow *flow_of(struct integration_call *call)
     if (flow != NULL)
         return flow;
     call->flow = flow = ARENA_NEW(call->arena, struct flow);
-    if (message_to_update(call).n > 0 || (has_first_message(call) && c->update_message))
+    if (call->notice->page != NULL)
+        flow->step = first_step_for_incident(call);
+    else if (has_first_message(call) && c->update_message)
         flow->step = STEP_UPDATE;
     else if (has_first_message(call) && c->post_updates_to_thread)
         flow->step = STEP_REPLY;
@@ -292,7 +313,18 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
 
 /* ---- response ---- */
 
-/* Stores the message's channel and timestamp, so that the next notification for the incident can
+/* Returns the message's identity to the sender, for the incident's follow-ups. chat.update needs
+ * the channel ID from the response, and accepts neither a channel name nor a user ID. */
+static void save_handle(struct integration_call *c, struct str channel, struct str ts)
+{
+    /* A follow-up for one incident must not overwrite a digest of several. */
+    if (!flow_of(c)->is_web_api || c->notice->page->digest != NULL)
+        return;
+    if (channel.n > 0 && ts.n > 0 && channel.n + ts.n < MESSAGE_HANDLE_MAX)
+        c->handle = arena_fmt(c->arena, STR_FMT " " STR_FMT, STR_ARG(channel), STR_ARG(ts));
+}
+
+/* Stores the message's channel and timestamp, so that the next notification for the alert group can
  * update the message or reply to it. */
 static void save_first_message(struct integration_call *c, struct str channel, struct str ts)
 {
@@ -336,6 +368,14 @@ static struct integration_result continue_with(struct integration_call *c, enum 
     return (struct integration_result){.verdict = VERDICT_NEXT};
 }
 
+static struct integration_result post_new_message(struct integration_call *c,
+                                                  struct engine_send *next)
+{
+    c->receiver_data = (struct labels){0};
+    c->page_handle = STR_EMPTY;
+    return continue_with(c, STEP_POST, next);
+}
+
 /* Interprets the body of a 2xx response, because Slack also reports errors with status 200. The bot
  * API responds with JSON, and a webhook with a single word. */
 static struct integration_result
@@ -358,24 +398,19 @@ read_response(struct integration_call *c, const struct engine_delivery *d, struc
     }
     if (message_read_response(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
         return chat_invalid_response(c, d, &err);
-    if (!ok && (step == STEP_UPDATE || step == STEP_REPLY) && cannot_be_changed(error)) {
-        /* Forget the first message and post a new one. Alertmanager would keep failing until the
-         * group resolves. */
-        c->receiver_data = (struct labels){0};
-        return continue_with(c, STEP_POST, next);
-    }
+    /* Alertmanager would keep failing until the group resolves. */
+    if (!ok && (step == STEP_UPDATE || step == STEP_REPLY) && cannot_be_changed(error))
+        return post_new_message(c, next);
     if (!ok)
         return rejected(c, "error response from Slack", error);
-    if (config->buttons && flow_of(c)->is_web_api && notice_starts_message(c->notice) &&
-        channel.n > 0 && ts.n > 0 && channel.n + ts.n < MESSAGE_HANDLE_MAX)
-        c->handle = arena_fmt(c->arena, STR_FMT " " STR_FMT, STR_ARG(channel), STR_ARG(ts));
-    if (step == STEP_POST && (config->update_message || config->post_updates_to_thread))
+    if (step == STEP_POST && c->notice->page != NULL)
+        save_handle(c, channel, ts);
+    else if (step == STEP_POST && (config->update_message || config->post_updates_to_thread))
         save_first_message(c, channel, ts);
     if (step == STEP_UPDATE && config->post_updates_to_thread)
         return continue_with(c, STEP_REPLY, next);
-    /* A page is never updated, so it needs no copy in the thread. */
     if (step == STEP_POST && config->update_message && config->post_updates_to_thread &&
-        has_first_message(c) && c->notice->page == NULL)
+        has_first_message(c))
         return continue_with(c, STEP_COPY, next);
     return (struct integration_result){.verdict = VERDICT_SENT};
 }
@@ -388,6 +423,9 @@ struct integration_result slack_handle_response(struct integration_call *c,
 
     if (j.verdict == VERDICT_SENT)
         j = read_response(c, d, next);
+    if (c->notice->page != NULL && flow_of(c)->step != STEP_POST && j.verdict == VERDICT_GIVE_UP &&
+        service_meaning(c->service, d) != SERVICE_TEMPORARY)
+        j = post_new_message(c, next);
     /* If only the thread copy failed, report success. The message is already in the channel, and a
      * retry would post it again. */
     if (flow_of(c)->step == STEP_COPY && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)

@@ -112,7 +112,8 @@ static const struct config_field fields[] = {
     KEY(actions, SECTIONS, "Buttons to show in the attachment.", .section = &slack_action_section),
     KEY(update_message, BOOL,
         "Whether to update the first message instead of posting a new one for later notifications. "
-        "Requires a bot token.",
+        "Requires a bot token. The follow-ups of a page update it by default, unless "
+        "`post_updates_to_thread` is set.",
         .always = true, .omit_default = true),
     KEY(post_updates_to_thread, BOOL,
         "Whether to post later notifications as replies to the first message. Requires a bot "

@@ -306,6 +306,25 @@ static void slack_updates_the_latest_message_or_else_posts_a_new_one(void **stat
     world_clear(&w);
 }
 
+static void slack_followups_never_overwrite_a_digest(void **state UNUSED)
+{
+    struct world w;
+
+    start_paged(&w, PAGED_BY("digest: true, slack_configs: [{app_url: 'http://s/chat.postMessage', "
+                             "app_token: t, channel: U1}]"));
+    fire(&w, 2, 3);
+    run(&w, 61 * MS_PER_S);
+    assert_int_equal(w.sent.n, 2);
+    (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
+    run(&w, 61 * MS_PER_S);
+    assert_int_equal(w.sent.n, 3);
+    assert_has(last_to(&w, "http://s/chat.postMessage"), "Resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .name = "A1", .state = "resolved");
+    run(&w, MS_PER_MIN);
+    assert_has(last_to(&w, "http://s/chat.update"), "\"ts\":\"1.0\"");
+    world_clear(&w);
+}
+
 static void an_evicted_escalation_cannot_be_replayed(void **state UNUSED)
 {
     struct world w;
@@ -422,6 +441,7 @@ int main(void)
         cmocka_unit_test(no_buttons_are_sent_if_presses_are_not_accepted),
         cmocka_unit_test(ntfy_sends_digests_with_a_button),
         cmocka_unit_test(slack_updates_the_latest_message_or_else_posts_a_new_one),
+        cmocka_unit_test(slack_followups_never_overwrite_a_digest),
         cmocka_unit_test(an_evicted_escalation_cannot_be_replayed),
         cmocka_unit_test(buttons_become_outdated_even_if_acks_are_evicted),
         cmocka_unit_test(only_a_new_button_acknowledges_a_reopened_incident_again),

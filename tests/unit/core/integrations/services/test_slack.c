@@ -2,6 +2,8 @@
  * instead of posting it again. */
 #include "tests/lib/integration_asserts.h"
 
+#include "common/base/arrays.h"
+
 #include <errno.h>
 
 #define BOT "https://slack.com/api/chat.postMessage"
@@ -451,6 +453,120 @@ static void an_updated_message_has_its_history_in_the_thread(void **state UNUSED
     case_free(c);
 }
 
+/* ---- follow-ups ---- */
+
+#define UPDATE "https://slack.com/api/chat.update"
+#define AS_BOT(more) "{app_token: t, channel: '#ops'" more "}"
+
+/* Builds a message for an incident whose latest page has the timestamp 1.1. */
+static struct integration_case *built_after_page(const char *entry, enum notice_event event,
+                                                 unsigned retries)
+{
+    struct integration_case *c = case_new("slack", entry, NULL);
+    struct notice *n = arena_copy(c->arena, case_notice(c, CASE_FIRING), sizeof(*n));
+    const struct notice_page page = {.event = event, .url = STR("https://tocsin.example/")};
+
+    n->page = arena_copy(c->arena, &page, sizeof(page));
+    c->call = (struct integration_call){.config = c->to->config,
+                                        .notice = n,
+                                        .env = &c->env,
+                                        .arena = c->call.arena,
+                                        .retries = retries,
+                                        .page_handle = STR("C7 1.1")};
+    assert_int_equal(integration_build(c->to->integration, &c->call, &c->send, &c->err), 0);
+    return c;
+}
+
+static void assert_starts_message(struct integration_case *c)
+{
+    assert_str_eq(c->send.url, BOT);
+    assert_str_eq(sending_text(c, "channel"), "#ops");
+    assert_false(str_contains(case_body(c), STR("\"1.1\"")));
+    assert_int_equal(answer_ok(c, "2.2"), VERDICT_SENT);
+    assert_str_eq(c->call.handle, "C7 2.2");
+    assert_int_equal(c->call.receiver_data.n, 0);
+}
+
+static void pages_are_new_messages_and_followups_are_not(void **state UNUSED)
+{
+    static const struct {
+        const char *entry;
+        bool updates, replies;
+    } cases[] = {
+        {AS_BOT(""), true, false},
+        {AS_BOT(", update_message: true"), true, false},
+        {AS_BOT(", post_updates_to_thread: true"), false, true},
+        {AS_BOT(", post_updates_to_thread: true, update_message: true"), true, true},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        for (enum notice_event e = NOTICE_PAGE; e <= NOTICE_REOPENED; e++) {
+            struct integration_case *c = built_after_page(cases[i].entry, e, 0);
+
+            if (e == NOTICE_PAGE || e == NOTICE_REOPENED) {
+                assert_starts_message(c);
+                case_free(c);
+                continue;
+            }
+            if (cases[i].updates) {
+                assert_str_eq(c->send.url, UPDATE);
+                assert_str_eq(sending_text(c, "ts"), "1.1");
+                assert_int_equal(answer_ok(c, "1.1"),
+                                 cases[i].replies ? VERDICT_NEXT : VERDICT_SENT);
+            }
+            if (cases[i].replies) {
+                assert_replies(c, "1.1");
+                assert_int_equal(answer_ok(c, "3.3"), VERDICT_SENT);
+            }
+            assert_int_equal(c->call.handle.n, 0);
+            case_free(c);
+        }
+    }
+}
+
+static void a_failed_followup_becomes_a_new_message(void **state UNUSED)
+{
+    static const char *const entries[] = {AS_BOT(""), AS_BOT(", post_updates_to_thread: true")};
+    static const struct {
+        const char *error;
+        int status;
+        enum verdict verdict;
+    } cases[] = {
+        {"message_not_found", 200, VERDICT_NEXT}, {"no_permission", 200, VERDICT_NEXT},
+        {"msg_too_long", 200, VERDICT_NEXT},      {"blocked by a proxy", 403, VERDICT_NEXT},
+        {"internal_error", 200, VERDICT_RETRY},   {"ratelimited", 429, VERDICT_RETRY},
+        {"unavailable", 503, VERDICT_RETRY},
+    };
+
+    for (size_t k = 0; k < ARRAY_SIZE(entries); k++) {
+        struct integration_case *c = built_after_page(entries[k], NOTICE_RESOLVED, 3);
+
+        assert_starts_message(c);
+        case_free(c);
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+            struct str body;
+
+            c = built_after_page(entries[k], NOTICE_RESOLVED, 2);
+            body = arena_fmt(c->arena, "{\"ok\":false,\"error\":\"%s\"}", cases[i].error);
+            assert_int_equal(case_answer(c, cases[i].status, "application/json", body.p).verdict,
+                             cases[i].verdict);
+            if (cases[i].verdict == VERDICT_NEXT)
+                assert_starts_message(c);
+            case_free(c);
+        }
+    }
+}
+
+static void a_reload_to_a_webhook_posts_the_followup(void **state UNUSED)
+{
+    struct integration_case *c = built_after_page(plain.entry, NOTICE_RESOLVED, 0);
+
+    assert_str_eq(c->send.url, "https://hooks.example/s");
+    assert_false(str_contains(case_body(c), STR("\"1.1\"")));
+    assert_int_equal(case_answer(c, 404, "text/plain", "no_service").verdict, VERDICT_GIVE_UP);
+    case_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -471,6 +587,9 @@ int main(void)
         cmocka_unit_test(hostile_values_cannot_change_the_request),
         cmocka_unit_test(updates_go_to_the_thread),
         cmocka_unit_test(an_updated_message_has_its_history_in_the_thread),
+        cmocka_unit_test(pages_are_new_messages_and_followups_are_not),
+        cmocka_unit_test(a_failed_followup_becomes_a_new_message),
+        cmocka_unit_test(a_reload_to_a_webhook_posts_the_followup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
