@@ -319,6 +319,18 @@ size_t utf8_truncated_length(struct str s, size_t max_bytes)
     return max_bytes;
 }
 
+size_t runes_end(struct str s, size_t n)
+{
+    size_t at = 0;
+
+    for (size_t i = 0; i < n && at < s.n; i++) {
+        uint32_t rune;
+
+        at += utf8_decode(str_sub(s, at, s.n), &rune);
+    }
+    return at;
+}
+
 void utf8_add_repaired(struct buf *b, struct str s)
 {
     for (;;) {

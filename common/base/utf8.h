@@ -14,6 +14,8 @@ void utf8_encode(struct buf *b, uint32_t rune);
 /* Returns the greatest length, up to max_bytes, at which s can be truncated without splitting a
  * rune. */
 size_t utf8_truncated_length(struct str s, size_t max_bytes);
+/* Returns the length in bytes of the first `n` code points, or of all of `s` if it has fewer. */
+size_t runes_end(struct str s, size_t n);
 /* Appends s, replacing each invalid byte with U+FFFD. */
 void utf8_add_repaired(struct buf *b, struct str s);
 

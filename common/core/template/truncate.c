@@ -5,18 +5,6 @@
 #define ELLIPSIS "\xe2\x80\xa6"
 #define ELLIPSIS_BYTES 3
 
-size_t runes_end(struct str s, size_t n)
-{
-    size_t at = 0;
-
-    for (size_t i = 0; i < n && at < s.n; i++) {
-        uint32_t rune;
-
-        at += utf8_decode(str_sub(s, at, s.n), &rune);
-    }
-    return at;
-}
-
 static struct str copy_with_suffix(struct str s, bool repair, const char *tail, struct arena *a)
 {
     struct buf b = BUF_EMPTY;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/base/arena.h"
+#include "common/base/utf8.h"
 
 /* Truncates `s` to at most `n` code points. A longer string becomes its first n - 1 code points and
  * "…", or its first `n` code points if `n` is 3 or less. An invalid byte counts as one code point,
@@ -12,6 +13,3 @@ struct str truncate_runes(struct str s, size_t n, struct arena *a, bool *ret_cut
 /* Truncates `s` to at most `n` bytes, including the three-byte "…", without splitting a code point.
  * If `n` is 2 or less, a truncated result consists of `n` dots. */
 struct str truncate_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut);
-
-/* Returns the length in bytes of the first `n` code points, or of all of `s` if it has fewer. */
-size_t runes_end(struct str s, size_t n);
