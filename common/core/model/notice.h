@@ -45,6 +45,12 @@ struct notice_digest {
     const struct notice_page *opener;
 };
 
+/* How a digest describes an incident, because it does not have all its alerts (page_wording.h). */
+struct notice_listing {
+    struct str detail, subject;
+    struct str both; /* The detail, followed by the rest of the subject. */
+};
+
 /* Incident details that pages and follow-ups add to a notice. */
 struct notice_page {
     enum notice_event event;
@@ -70,7 +76,11 @@ struct notice_page {
     size_t suppressed_alerts; /* Number of suppressed alerts that notice.alerts omits (M9). */
     /* Number of alerts that have only expired (M1). A digest has one alert for each incident. */
     size_t expired_alerts;
-    struct str team; /* Team that owns the incident. */
+    /* If a page is about new alerts, their number and earliest start. They are listed first. */
+    size_t new_alerts;
+    int64_t new_since_wall_ms;
+    struct notice_listing listing; /* Set only for the incidents of a digest. */
+    struct str team;               /* Team that owns the incident. */
     unsigned phase, round, step;
     unsigned first_round; /* Round at which the current pass through the policy started. */
     struct str target;    /* Name of the receiver. */

@@ -1,12 +1,25 @@
 /* Builds Alertmanager's template data and implements its methods. */
 #include "common/core/template/data.h"
 #include "common/core/model/ack_link_key.h"
+#include "common/core/model/alert_links.h"
+#include "common/core/model/page_wording.h"
 
 #include "common/base/vec.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/funcs.h"
 
 #include <inttypes.h>
+
+/* Hidden slots follow the fields of .Incident. Only methods read them, so they do not change the
+ * output of a template that prints the whole incident. */
+enum incident_slot {
+    INCIDENT_SUBJECT = 20,
+    INCIDENT_DESCRIPTION,
+    INCIDENT_RUNBOOK_URL,
+    INCIDENT_GRAPH_URL,
+    INCIDENT_WORDING,
+    INCIDENT_PLACES
+};
 
 struct tv data_kv(struct arena *a, struct labels l)
 {
@@ -49,12 +62,67 @@ static struct tv page_time(struct arena *a, const struct notice_page *p, int64_t
     return tv_time(a, t);
 }
 
-/* Returns the value of .Incident, which is empty if `p` is NULL. Steps and rounds are numbered from
- * 1 for display. */
-static struct tv incident_value(struct arena *a, const struct notice_page *p)
+static struct tv dict_value(struct arena *a, const struct tv_entry *entries, size_t n)
+{
+    struct tv_entry *v = ARENA_ARRAY(a, struct tv_entry, n);
+
+    memcpy(v, entries, n * sizeof(*v));
+    return (struct tv){.type = TVT_DICT, .map = {.v = v, .n = tv_map_sort(v, n)}};
+}
+
+/* Returns .Incident.Wording, which is only meant for the default templates. See page.tmpl. */
+static struct tv wording_value(struct arena *a, const struct notice_page *p,
+                               const struct page_wording *w, size_t total)
+{
+    struct tv *texts = ARENA_ARRAY(a, struct tv, w->alerts_n);
+    struct tv *lines = ARENA_ARRAY(a, struct tv, w->alerts_n);
+    size_t earlier = p->new_alerts > 0 && total > p->new_alerts ? total - p->new_alerts : 0;
+
+    for (size_t i = 0; i < w->alerts_n; i++) {
+        texts[i] = tv_str(w->alerts[i].text);
+        lines[i] = tv_str(w->alerts[i].entry);
+    }
+    const struct tv_entry entries[] = {
+        {STR("Detail"), tv_str(w->detail)},
+        {STR("Earlier"), tv_int((int64_t)earlier)},
+        {STR("Entries"), tv_list(TVT_STRINGS, lines, w->alerts_n)},
+        {STR("Listing"), tv_str(p->listing.both)},
+        {STR("More"), tv_int((int64_t)(total - earlier - w->alerts_n))},
+        {STR("New"), tv_bool(p->new_alerts > 0)},
+        {STR("NewSince"), page_time(a, p, p->new_since_wall_ms)},
+        {STR("Reason"), tv_str(str_sub(p->reason, 0, str_find_char(p->reason, ':')))},
+        {STR("Rest"), tv_str(w->rest)},
+        {STR("SharedText"), tv_str(w->shared_text)},
+        {STR("Texts"), tv_list(TVT_STRINGS, texts, w->alerts_n)}};
+
+    return dict_value(a, entries, ARRAY_SIZE(entries));
+}
+
+static void set_incident_slots(struct arena *a, struct tv *f, const struct notice_page *p,
+                               const struct notice *n)
+{
+    struct page_wording w = {.detail = p->listing.detail, .subject = p->listing.subject};
+    size_t total = 0;
+
+    f[INCIDENT_RUNBOOK_URL] = f[INCIDENT_GRAPH_URL] = tv_str(STR_EMPTY);
+    if (n != NULL && p->digest == NULL) {
+        w = page_wording_of(a, n);
+        total = n->alerts_n + n->truncated_alerts;
+        f[INCIDENT_RUNBOOK_URL] = tv_str(alerts_runbook_url(a, n->alerts, n->alerts_n));
+        f[INCIDENT_GRAPH_URL] = tv_str(alerts_graph_url(a, n->alerts, n->alerts_n));
+    }
+    f[INCIDENT_SUBJECT] = tv_str(w.subject);
+    f[INCIDENT_DESCRIPTION] = tv_str(w.description);
+    f[INCIDENT_WORDING] = wording_value(a, p, &w, total);
+}
+
+/* Returns the value of .Incident, which is empty if `p` is NULL. `n` is NULL for an incident that a
+ * digest lists. Steps and rounds are numbered from 1 for display. */
+static struct tv incident_value(struct arena *a, const struct notice_page *p,
+                                const struct notice *n)
 {
     static const struct notice_page none;
-    struct tv *f = ARENA_ARRAY(a, struct tv, 20), *sites;
+    struct tv *f = ARENA_ARRAY(a, struct tv, INCIDENT_PLACES), *sites;
     const struct str *shown;
     size_t sites_n;
     bool any = p != NULL;
@@ -84,6 +152,7 @@ static struct tv incident_value(struct arena *a, const struct notice_page *p)
     f[17] = tv_int((int64_t)p->expired_alerts);
     f[18] = tv_str(p->by_name.n > 0 ? p->by_name : p->by);
     f[19] = tv_bool(p->follows_wait);
+    set_incident_slots(a, f, p, n);
     return (struct tv){.type = TVT_INCIDENT, .fields = f};
 }
 
@@ -93,19 +162,18 @@ static struct tv digest_value(struct arena *a, const struct notice_digest *d)
     const struct tv_entry entries[] = {
         {STR("Code"), tv_int(d->code)},
         {STR("Count"), tv_int((int64_t)d->count)},
-        {STR("Earlier"), d->opener != NULL ? incident_value(a, d->opener) : tv_str(STR_EMPTY)},
+        {STR("Earlier"),
+         d->opener != NULL ? incident_value(a, d->opener, NULL) : tv_str(STR_EMPTY)},
         {STR("Incidents"), tv_list(TVT_LIST, incidents, d->listed_n)},
         {STR("Triggered"), tv_int((int64_t)d->counts[NOTICE_PAGE])},
         {STR("Acknowledged"), tv_int((int64_t)d->counts[NOTICE_ACKNOWLEDGED])},
         {STR("Reassigned"), tv_int((int64_t)d->counts[NOTICE_REASSIGNED])},
         {STR("Resolved"), tv_int((int64_t)d->counts[NOTICE_RESOLVED])},
         {STR("Reopened"), tv_int((int64_t)d->counts[NOTICE_REOPENED])}};
-    struct tv_entry *v = ARENA_ARRAY(a, struct tv_entry, ARRAY_SIZE(entries));
 
     for (size_t i = 0; i < d->listed_n; i++)
-        incidents[i] = incident_value(a, d->listed[i]);
-    memcpy(v, entries, sizeof(entries));
-    return (struct tv){.type = TVT_DICT, .map = {.v = v, .n = tv_map_sort(v, ARRAY_SIZE(entries))}};
+        incidents[i] = incident_value(a, d->listed[i], NULL);
+    return dict_value(a, entries, ARRAY_SIZE(entries));
 }
 
 static struct tv user_value(struct arena *a, const struct user *u)
@@ -150,7 +218,7 @@ struct tv data_from_notice(struct arena *a, const struct notice *n, struct label
     f[7] = data_kv(a, route_labels);
     f[8] = tv_str(n->external_url);
     if (n->page != NULL) {
-        f[DATA_FIELDS] = incident_value(a, n->page);
+        f[DATA_FIELDS] = incident_value(a, n->page, n);
         f[DATA_FIELDS + 1] = tv_str(n->page->possible_duplicate);
     }
     if (n->page != NULL && n->page->digest != NULL)
@@ -182,7 +250,13 @@ static int data_incident(struct tv_call *c)
 {
     struct tv v = c->self.fields[DATA_FIELDS];
 
-    c->ret = v.type == TVT_INCIDENT ? v : incident_value(c->arena, NULL);
+    c->ret = v.type == TVT_INCIDENT ? v : incident_value(c->arena, NULL, NULL);
+    return 0;
+}
+
+static int incident_slot(struct tv_call *c)
+{
+    c->ret = c->self.fields[c->variant];
     return 0;
 }
 
@@ -341,6 +415,14 @@ const struct tv_func methods_data[] = {
     {"SMS", {0}, 0, false, data_sms},
     {"AlertsBeyond", {PARAM_INT}, 1, false, data_alerts_beyond},
     {"AsHTML", {0}, 0, false, data_as_html},
+    {0}};
+
+const struct tv_func methods_incident[] = {
+    {"Subject", {0}, 0, false, incident_slot, INCIDENT_SUBJECT},
+    {"Description", {0}, 0, false, incident_slot, INCIDENT_DESCRIPTION},
+    {"RunbookURL", {0}, 0, false, incident_slot, INCIDENT_RUNBOOK_URL},
+    {"GraphURL", {0}, 0, false, incident_slot, INCIDENT_GRAPH_URL},
+    {"Wording", {0}, 0, false, incident_slot, INCIDENT_WORDING},
     {0}};
 
 const struct tv_func methods_alerts[] = {{"Firing", {0}, 0, false, alerts_with_status, 0},

@@ -23,4 +23,4 @@ extern const struct tv_func funcs_builtin[], funcs_alertmanager[];
 
 /* The method tables that the type descriptions in value.c refer to. */
 extern const struct tv_func methods_time[], methods_duration[], methods_named_int[], methods_kv[],
-    methods_pairs[], methods_strings[], methods_alerts[], methods_data[];
+    methods_pairs[], methods_strings[], methods_alerts[], methods_data[], methods_incident[];

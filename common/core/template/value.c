@@ -74,7 +74,8 @@ const struct tv_type_row *tv_row(enum tv_type type)
         [TVT_INCIDENT] = {.kind = TV_STRUCT,
                           .name = "template.Incident",
                           incident_fields,
-                          incident_json},
+                          incident_json,
+                          .methods = methods_incident},
         [TVT_USER] = {.kind = TV_MAP, .name = "template.User"},
         [TVT_TIME] = {.kind = TV_TIME, .name = "time.Time", .methods = methods_time},
     };

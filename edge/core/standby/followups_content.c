@@ -174,6 +174,7 @@ const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_me
         if (first != NULL)
             entries[k].labels = labels_copy(a, alert_labels(first, a));
         entries[k].page->detail = standby_detail(entries[k].labels);
+        standby_set_listing(e, entries[k].page, p->alerts, p->alerts_n, a);
         recipient.receiver = entries[k].page->target;
     }
     return digest_notice(entries, n, NULL, &recipient, &page, a);

@@ -6,6 +6,7 @@
 #include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/services/sms_gateway.h"
+#include "common/core/model/page_wording.h"
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/alerts/doubt.h"
@@ -313,19 +314,31 @@ static void add_suppressed(const struct edge *e, const struct standby_incident *
     }
 }
 
-/* Returns the start time of the incident's earliest firing alert, or the time of the last step if
- * no alert is firing. */
-static int64_t opened_wall_ms(const struct edge *e, const struct standby_incident *i)
+/* Returns the earliest start among the incident's first `n` firing alerts, or the time of the last
+ * step if none of them is firing. */
+static int64_t earliest_start_wall_ms(const struct edge *e, const struct standby_incident *i,
+                                      size_t n)
 {
     int64_t first = INT64_MAX;
 
-    VEC_EACH (&i->firing, uint64_t, fp) {
-        const struct alert *alert = alerts_find(edge_alerts(e), *fp);
+    for (size_t k = 0; k < n; k++) {
+        const struct alert *alert = alerts_find(edge_alerts(e), i->firing.v[k]);
 
         if (alert != NULL && alert_fires_for_paging(alert))
             first = min_i64(first, paging_starts_wall_ms(e, alert));
     }
     return first != INT64_MAX ? first : i->r.step_wall_ms;
+}
+
+/* The unanswered alerts come first. They are new if they started after an answered alert. */
+static void set_new_alerts(const struct edge *e, const struct standby_incident *i,
+                           struct notice_page *page)
+{
+    if (!i->seen.has_covered || i->seen.pageable >= i->firing.n)
+        return;
+    page->new_since_wall_ms = earliest_start_wall_ms(e, i, i->seen.pageable);
+    if (page->new_since_wall_ms > page->opened_wall_ms)
+        page->new_alerts = i->seen.pageable;
 }
 
 static struct notice_page *notice_page(const struct edge *e, const struct standby_page *p,
@@ -343,22 +356,39 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
 
     *site = arena_str(a, edge_config(e)->federation->site);
     sha256_hex(text.p, text.n, key);
-    *ret = (struct notice_page){.incident = id,
-                                .title = arena_str(a, str_from(p->incident->title)),
-                                .opened_wall_ms = opened_wall_ms(e, p->incident),
-                                .generation = r->generation,
-                                .affected_sites = site,
-                                .affected_sites_n = 1,
-                                .suppressed_alerts = p->incident->suppressed.n,
-                                .round = (unsigned)((p->step - 1) / steps_n),
-                                .step = (unsigned)((p->step - 1) % steps_n),
-                                .target = p->to.receiver->name,
-                                .reason =
-                                    str_from(p->has_fired_again ? REASON_FIRING_AGAIN : "standby"),
-                                .dedup_key = {key, 32},
-                                .possible_duplicate = str_from(p->outgoing.duplicate_cause),
-                                .severity = STR("critical")};
+    *ret = (struct notice_page){
+        .incident = id,
+        .title = arena_str(a, str_from(p->incident->title)),
+        .opened_wall_ms = earliest_start_wall_ms(e, p->incident, p->incident->firing.n),
+        .generation = r->generation,
+        .affected_sites = site,
+        .affected_sites_n = 1,
+        .suppressed_alerts = p->incident->suppressed.n,
+        .round = (unsigned)((p->step - 1) / steps_n),
+        .step = (unsigned)((p->step - 1) % steps_n),
+        .target = p->to.receiver->name,
+        .reason = str_from(p->has_fired_again ? REASON_FIRING_AGAIN : "standby"),
+        .dedup_key = {key, 32},
+        .possible_duplicate = str_from(p->outgoing.duplicate_cause),
+        .severity = STR("critical")};
+    set_new_alerts(e, p->incident, ret);
     return ret;
+}
+
+void standby_set_listing(const struct edge *e, struct notice_page *page, const uint64_t *fps,
+                         size_t n, struct arena *a)
+{
+    struct notice_alert v[WORDING_ALERTS];
+    size_t found = 0;
+
+    for (size_t k = 0; k < n && found < WORDING_ALERTS; k++) {
+        const struct alert *alert = alerts_find(edge_alerts(e), fps[k]);
+
+        if (alert != NULL)
+            v[found++] = (struct notice_alert){.labels = alert_labels(alert, a),
+                                               .annotations = alert_annotations(alert, a)};
+    }
+    page_set_listing(a, page, v, found, n);
 }
 
 struct str standby_detail(struct labels labels)
@@ -418,6 +448,7 @@ static struct digest_entry digest_entry_of(const struct edge *e, const struct st
         ret.annotations = alert_annotations(first, a);
     }
     set_team_and_severity(e, i, ret.labels, ret.page, a);
+    standby_set_listing(e, ret.page, i->firing.v, i->firing.n, a);
     /* Incidents that began on standby come first, then first steps, and then critical incidents. */
     ret.rank = 2 * ((p->step == 1) + 2 * !i->seen.has_global_incident) +
                str_eq_c(ret.page->severity, "critical");

@@ -43,6 +43,9 @@ struct notice *standby_notice(const struct edge *e, const char *id, struct notic
                               const struct notice_alert *v, size_t n, struct arena *a);
 /* Returns the value that distinguishes an alert's incident from others with the same title. */
 struct str standby_detail(struct labels labels);
+/* Sets how a digest describes the incident, from the fingerprints of its alerts. */
+void standby_set_listing(const struct edge *e, struct notice_page *page, const uint64_t *fps,
+                         size_t n, struct arena *a);
 /* Returns whether a page is in flight whose result the global nodes should learn before they get
  * paging duty. Returns false once standby has been inactive for STANDBY_HAND_OVER_MS. */
 bool standby_is_sending(const struct standby *s, struct now now);

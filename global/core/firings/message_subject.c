@@ -1,14 +1,17 @@
 #include "global/core/firings/message_subject.h"
 
 #include "common/base/text/time_text.h"
+#include "common/base/vec.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/standing.h"
+#include "global/core/sites/episodes.h"
 #include "global/core/sites/reported_alerts.h"
 
 /* The order of the alerts and sites in a message. */
 enum rank {
     RANK_UNANSWERED,
+    RANK_PAGED_BEFORE, /* Unanswered too, but the page is about newer alerts. */
     RANK_ANSWERED,
     RANK_EXPIRED,
     RANK_RESOLVED,
@@ -136,12 +139,42 @@ static struct str title_without_suppressed(const struct incident *i, struct aren
     return title.n > 0 ? title : str_from(i->title);
 }
 
-struct message_subject message_subject_of(const struct incident *i, enum notice_event event,
-                                          struct arena *a)
+/* Returns the firings that the last message of an earlier run named, or NULL. */
+static const struct firing_set *paged_before(const struct incident *i)
+{
+    const struct message_fact *last = NULL;
+
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
+        if (!m->failed && m->run < i->facts.shared.at.run &&
+            (last == NULL || m->sent_wall_ms > last->sent_wall_ms))
+            last = m;
+    }
+    return last != NULL ? &last->firings : NULL;
+}
+
+/* After a finished run, new alerts page with the reason of an ordinary step. */
+static bool begins_run(const struct notice_page *page)
+{
+    return str_starts(page->reason, STR("step")) && page->phase == 0 &&
+           page->round == page->first_round && (page->step == 0 || page->follows_wait);
+}
+
+/* The later steps of a run for new alerts have no reason of their own. */
+static bool escalates_new_alerts(const struct notice_page *page,
+                                 const struct listed_reports *answered, int64_t since_wall_ms)
+{
+    return str_starts(page->reason, STR("step")) && answered->n > 0 &&
+           since_wall_ms > answered->v[0]->s.starts_wall_ms;
+}
+
+struct message_subject message_subject_of(const struct global *g, const struct incident *i,
+                                          const struct notice_page *page, struct arena *a)
 {
     struct listed_reports by_rank[RANKS] = {0};
     unsigned *site_ranks = ARENA_ARRAY(a, unsigned, i->sites.n + 1);
-    struct message_subject s = {0};
+    struct message_subject s = {.new_since_wall_ms = INT64_MAX};
+    bool is_for_new = str_starts(page->reason, STR("new_alerts"));
+    const struct firing_set *before = is_for_new || begins_run(page) ? paged_before(i) : NULL;
     bool has_suppressed = i->standings.moved > 0;
     const struct report *report;
 
@@ -150,11 +183,19 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
             continue;
         enum rank rank = rank_of(report);
 
+        if (rank == RANK_UNANSWERED && before != NULL && report_is_in_set(g, report, before))
+            rank = RANK_PAGED_BEFORE;
+        if (rank == RANK_UNANSWERED)
+            s.new_since_wall_ms = min_i64(s.new_since_wall_ms, report->s.starts_wall_ms);
         rank_site(i, report, rank, site_ranks);
         has_suppressed |= rank > RANK_RESOLVED;
-        if (report->holds_open || event == NOTICE_RESOLVED)
+        if (report->holds_open || page->event == NOTICE_RESOLVED)
             add_report(&by_rank[rank], report);
     }
+    if (page->event == NOTICE_PAGE &&
+        (is_for_new || by_rank[RANK_PAGED_BEFORE].n > 0 ||
+         escalates_new_alerts(page, &by_rank[RANK_ANSWERED], s.new_since_wall_ms)))
+        s.new_n = by_rank[RANK_UNANSWERED].total;
     s.expired_n = by_rank[RANK_EXPIRED].total;
     for (enum rank rank = 0; rank <= RANK_RESOLVED; rank++)
         add_reports(&s.named, &by_rank[rank]);
@@ -164,7 +205,7 @@ struct message_subject message_subject_of(const struct incident *i, enum notice_
         return s;
     }
     s.suppressed = by_rank[RANK_SUPPRESSED];
-    if (event == NOTICE_RESOLVED)
+    if (page->event == NOTICE_RESOLVED)
         s.suppressed.total += i->standings.moved;
     if (s.named.n + s.suppressed.n > PAGE_ALERTS_MAX)
         s.suppressed.n = PAGE_ALERTS_MAX - s.named.n;

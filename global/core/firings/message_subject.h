@@ -8,6 +8,7 @@
 
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 
+struct global;
 struct incident;
 struct report;
 
@@ -21,13 +22,17 @@ struct listed_reports {
 struct message_subject {
     struct listed_reports named, suppressed;
     size_t expired_n;
+    /* The first `new_n` named alerts are new. It is 0 unless the page is about new alerts. */
+    size_t new_n;
+    int64_t new_since_wall_ms;
     struct str title;
     const struct str *sites;
     size_t sites_n;
 };
 
-/* The title and the sites are allocated in the arena. */
-struct message_subject message_subject_of(const struct incident *i, enum notice_event event,
-                                          struct arena *a);
+/* Reads the event, reason and step of `page`. The title and the sites are allocated in the arena.
+ */
+struct message_subject message_subject_of(const struct global *g, const struct incident *i,
+                                          const struct notice_page *page, struct arena *a);
 /* Copies the alerts, because reports can change while a message is in flight. */
 struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct arena *a);

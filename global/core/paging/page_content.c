@@ -8,6 +8,7 @@
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/model/page_wording.h"
 #include "global/core/config/config.h"
 #include "global/core/config/display_name.h"
 #include "global/core/config/people.h"
@@ -82,16 +83,18 @@ static struct notice_page *incident_details(const struct global *g, const struct
 }
 
 /* Completes the details with those that depend on the message's alerts. */
-static struct message_subject add_subject(const struct incident *i, struct notice_page *page,
-                                          struct arena *a)
+static struct message_subject add_subject(const struct global *g, const struct incident *i,
+                                          struct notice_page *page, struct arena *a)
 {
-    struct message_subject s = message_subject_of(i, page->event, a);
+    struct message_subject s = message_subject_of(g, i, page, a);
 
     page->title = s.title;
     page->shown_sites = s.sites;
     page->shown_sites_n = s.sites_n;
     page->suppressed_alerts = s.suppressed.total;
     page->expired_alerts = s.expired_n;
+    page->new_alerts = s.new_n;
+    page->new_since_wall_ms = s.new_n > 0 ? s.new_since_wall_ms : 0;
     return s;
 }
 
@@ -141,7 +144,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
 {
     struct label *group = ARENA_ARRAY(a, struct label, 1);
     struct notice *n = ARENA_NEW(a, struct notice);
-    const struct message_subject subject = add_subject(i, page, a);
+    const struct message_subject subject = add_subject(g, i, page, a);
     const struct ack *snooze = page->event == NOTICE_ACKNOWLEDGED ? ack_announced_snooze(i) : NULL;
     struct notice_alert *alerts = listed_reports_copy(&subject.named, a);
     const struct person *person;
@@ -357,14 +360,19 @@ const struct notice *followup_notice(const struct global *g, const struct incide
 
 /* ---- digests ---- */
 
-static struct digest_entry entry_of(const struct incident *i, struct notice_page *page,
-                                    struct arena *a)
+static struct digest_entry entry_of(const struct global *g, const struct incident *i,
+                                    struct notice_page *page, struct arena *a)
 {
-    const struct message_subject subject = add_subject(i, page, a);
+    const struct message_subject subject = add_subject(g, i, page, a);
     const struct report *report =
         subject.named.n > 0 ? subject.named.v[0] : TAILQ_FIRST(&i->reports);
     struct digest_entry ret = {.page = page, .rank = severity_of(page->severity)};
+    struct notice_alert alerts[PAGE_ALERTS_MAX];
 
+    for (size_t k = 0; k < subject.named.n; k++)
+        alerts[k] = (struct notice_alert){.labels = subject.named.v[k]->s.labels,
+                                          .annotations = subject.named.v[k]->s.annotations};
+    page_set_listing(a, page, alerts, subject.named.n, subject.named.total);
     if (i->system != NULL) {
         ret.labels = i->system->labels;
     } else if (report != NULL) {
@@ -376,7 +384,7 @@ static struct digest_entry entry_of(const struct incident *i, struct notice_page
 
 struct digest_entry page_digest_entry(const struct global *g, const struct page *p, struct arena *a)
 {
-    struct digest_entry ret = entry_of(p->incident, page_details(g, p, a), a);
+    struct digest_entry ret = entry_of(g, p->incident, page_details(g, p, a), a);
 
     /* A request from a person must not get lost among the incidents that are only counted. */
     if (p->reason.kind == REASON_REQUEST || system_alert_is_manual(p->incident->system))
@@ -388,7 +396,7 @@ struct digest_entry followup_digest_entry(const struct global *g, const struct i
                                           const struct sent_page *to, enum notice_event event,
                                           const char *cause, struct arena *a)
 {
-    struct digest_entry ret = entry_of(i, followup_details(g, i, to, event, cause, a), a);
+    struct digest_entry ret = entry_of(g, i, followup_details(g, i, to, event, cause, a), a);
 
     if (event == NOTICE_REOPENED)
         ret.rank += SEVERITY_CRITICAL;
@@ -405,7 +413,7 @@ const struct notice *digest_for_target(const struct global *g, struct digest_ent
                                      .external_url = str_from(node_context(g)->external_url)};
     struct notice_page *page;
     const struct notice *ret = digest_notice(
-        v, n, opener != NULL ? entry_of(opener, incident_details(g, opener, a), a).page : NULL,
+        v, n, opener != NULL ? entry_of(g, opener, incident_details(g, opener, a), a).page : NULL,
         &recipient, &page, a);
 
     set_time_zone(g, person, page, a);

@@ -211,7 +211,7 @@ static void page_fills_in_the_native_fields_of_the_service(void **state)
         {"slack",
          "{api_url: 'http://s/'}",
          {"{\"title\":\"Severity\",\"value\":\"critical\",\"short\":true}",
-          "\"text\":\"Latency is high\"", "\"url\":\"http://g/#/incidents/a844\"",
+          "\"text\":\"Latency is high (web-1)\"", "\"url\":\"http://g/#/incidents/a844\"",
           "\"footer\":\"Incident a844be45\""}},
         {"mattermost", "{webhook_url: 'http://m/'}", {"{\"title\":\"Step\",\"value\":\"1\""}},
         {"rocketchat", "{token: t, token_id: i}", {"\"title\":\"Started\"", "\"color\":\"red\""}},
@@ -219,7 +219,7 @@ static void page_fills_in_the_native_fields_of_the_service(void **state)
         {"email",
          "{to: a@b, from: a@b, smarthost: 'h:25'}",
          {"text/plain",
-          "Latency is high\r\n"
+          "Latency is high (web-1)\r\n"
           "Severity: critical. Started 1 Jan 00:00 UTC. Step 1.",
           "text/html"}},
     };

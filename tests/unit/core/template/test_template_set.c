@@ -316,8 +316,7 @@ static void repeated_page_states_its_reason(void **state)
         {"step", "storage: ", ""},
         {"step", "storage, step 2: ", "This incident is unacknowledged.\n", .step = 1},
         {"step", "storage, round 2: ", "This incident is unacknowledged.\n", .round = 1},
-        {"new_alerts:2",
-         "storage, new alerts: ", "New alerts have fired since this incident was acknowledged.\n"},
+        {"new_alerts:2", "storage, new alerts: ", "New alerts have joined this incident.\n"},
         {"reopened",
          "storage, reopened: ", "This incident was reopened and must be acknowledged again.\n"},
         {"owner", "storage, reassigned: ", "This incident was reassigned to storage.\n"},
@@ -365,21 +364,28 @@ static void repeated_page_states_its_reason(void **state)
 }
 
 /* The warnings precede the summaries, because a long speech is truncated at the end. */
-static void possible_duplicate_is_spoken_and_written_once(void **state)
+static void phones_report_an_unreachable_site_but_no_possible_duplicate(void **state)
 {
 #define SPEECH "{{ template \"twilio.default.speech\" . }}"
-#define INTRO "On-call alert. storage, step 2: DiskFull at ams1. "
-#define DUPLICATE "This call may be a duplicate. "
+#define TEXT "{{ template \"twilio.default.text\" . }}"
+#define GATEWAY "{{ template \"sms.default.text\" . }}"
+#define TITLE "storage, step 2: DiskFull at ams1"
+#define FACTS "\n" LINE " Step 2. Incident a844be45.\n" URL
+#define INTRO "On-call alert. " TITLE ". "
 #define REASON "This incident is unacknowledged."
     static const struct {
         const char *cause, *text, *want;
     } cases[] = {
         {"", SPEECH, INTRO CPU ".\n" REASON},
-        {"ambiguous_send", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
-        {"restart", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
-        {"takeover", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
-        {"dc_split", SPEECH, INTRO DUPLICATE CPU ".\n" REASON},
-        {"site_silent", SPEECH, INTRO "The site is unreachable. " DUPLICATE CPU ".\n" REASON},
+        {"ambiguous_send", SPEECH, INTRO CPU ".\n" REASON},
+        {"restart", SPEECH, INTRO CPU ".\n" REASON},
+        {"takeover", SPEECH, INTRO CPU ".\n" REASON},
+        {"dc_split", SPEECH, INTRO CPU ".\n" REASON},
+        {"site_silent", SPEECH, INTRO "The site is unreachable. " CPU ".\n" REASON},
+        {"dc_split", TEXT, TITLE "\n" CPU "\n" REASON FACTS},
+        {"site_silent", TEXT, TITLE "\n" CPU "\nThe site is unreachable. " REASON FACTS},
+        {"dc_split", GATEWAY, TITLE ": <a>. " CPU ". " REASON},
+        {"site_silent", GATEWAY, TITLE ": <a>. The site is unreachable. " CPU ". " REASON},
         {"site_silent", "{{ template \"rocketchat.default.text\" . }}",
          CPU "\nThe site is unreachable. " REASON},
     };
@@ -435,8 +441,6 @@ static void title_without_sites_can_be_longer(void **state)
 /* The count of unlisted alerts includes those that were dropped to make the message fit. */
 static void long_alert_list_is_truncated_with_a_count(void **state)
 {
-    static const struct label labels[] = {{STR_INIT("instance"), STR_INIT("db")},
-                                          {STR_INIT("site"), STR_INIT("fra1")}};
     static const struct label full[] = {{STR_INIT("description"), STR_INIT("Full")}};
     static const struct label same[] = {{STR_INIT("summary"), STR_INIT("Full")}};
     struct notice_alert many[7];
@@ -449,8 +453,12 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
     bool counted = false;
 
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(many); i++)
-        many[i] = (struct notice_alert){.labels = {labels, 2}, .annotations = {full, 1}};
+    for (size_t i = 0; i < ARRAY_SIZE(many); i++) {
+        struct labels labels =
+            labels_with(a, (struct labels){0}, STR("instance"), arena_fmt(a, "db%zu", i));
+
+        many[i] = (struct notice_alert){.labels = labels, .annotations = {full, 1}};
+    }
     n.alerts = many;
     n.alerts_n = ARRAY_SIZE(many);
     n.truncated_alerts = 90;
@@ -459,19 +467,18 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
                                       data_from_notice(a, &n, (struct labels){0}), &env, a, &got,
                                       &err),
                      0);
-#define ONE "- Full (db at fra1)\n"
-    assert_true(str_starts(got, STR(ONE ONE ONE ONE ONE "and 92 more alerts\n"
-                                                        "This incident is unack")));
+    assert_true(
+        str_starts(got, STR("- Full (db0)\n- Full (db1)\n- Full (db2)\n- Full (db3)\n- Full (db4)\n"
+                            "and 92 more alerts\n"
+                            "This incident is unack")));
     assert_true(counted);
     n.common_annotations = (struct labels){same, 1}; /* A common summary is shown only once. */
     assert_int_equal(template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_text\" . }}"),
                                       data_from_notice(a, &n, (struct labels){0}), &env, a, &got,
                                       &err),
                      0);
-#define DB "db at fra1"
-    assert_true(
-        str_starts(got, STR("Full\n97 alerts: " DB ", " DB ", " DB ", " DB ", " DB " and 92 more\n"
-                            "This incident is unack")));
+    assert_true(str_starts(got, STR("Full\n97 alerts: db0, db1, db2, db3, db4 and 92 more\n"
+                                    "This incident is unack")));
     arena_free(a);
     template_set_free(set);
 }
@@ -853,7 +860,7 @@ int main(void)
         cmocka_unit_test(default_templates_accept_the_same_data_as_alertmanager),
         cmocka_unit_test(page_shows_team_problem_and_sites),
         cmocka_unit_test(repeated_page_states_its_reason),
-        cmocka_unit_test(possible_duplicate_is_spoken_and_written_once),
+        cmocka_unit_test(phones_report_an_unreachable_site_but_no_possible_duplicate),
         cmocka_unit_test(shift_notifications_are_short),
         cmocka_unit_test(title_without_sites_can_be_longer),
         cmocka_unit_test(long_alert_list_is_truncated_with_a_count),

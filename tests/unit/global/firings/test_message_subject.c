@@ -5,7 +5,7 @@
 #define HOOK "http://hook/"
 #define SHORT "http://short/"
 #define TEXT "http://text/"
-#define CONFIG(digest) \
+#define WEBHOOKS(digest) \
     "receivers:\n" \
     "- name: all\n" \
     "  digest: " digest "\n" \
@@ -13,9 +13,12 @@
     "  - {url: '" HOOK "'}\n" \
     "  - {url: '" SHORT "', max_alerts: 2}\n" \
     "  - {url: '" TEXT \
-    "', payload: {text: '{{ .Status }} {{ template \"twilio.default.text\" . }}'}}\n" \
+    "', payload: {text: '{{ .Status }} {{ template \"twilio.default.text\" . }}'}}\n"
+#define CONFIG(digest) \
+    WEBHOOKS(digest) \
     "teams: [{name: root, escalation_policy: p}]\n" \
-    "escalation_policies: [{name: p, steps: [{notify: [{receiver: all}], delay: 1h}]}]\n" \
+    "escalation_policies: [{name: p, steps: [{notify: [{receiver: all}], delay: " \
+    "1h}]}]\n" \
     "rules: [{name: services, by: [service]}]\n"
 
 enum edge { FRA, FRA_PEER, AMS, EDGES };
@@ -49,12 +52,12 @@ static void report(struct world *w, struct reported_row r)
         "{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"%016x\",\"episode\":%lu,\"state\":\"%s\","
         "\"reason\":\"%s\",\"suppressed\":\"%s\",\"labels\":{\"alertname\":\"%s\","
         "\"host\":\"db%u\",\"service\":\"%s\",\"severity\":\"critical\"},"
-        "\"annotations\":{\"summary\":\"No response\"},\"starts_at_ms\":1,\"ends_at_ms\":%ld,"
+        "\"annotations\":{\"summary\":\"No response\"},\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,"
         "\"first_seen_ms\":1}",
         seq, r.host, episodes[r.at][r.host], r.ended != NULL ? "resolved" : "firing",
         r.ended != NULL ? r.ended : "open", r.suppressed != NULL ? r.suppressed : "",
         r.name != NULL ? r.name : "Down", r.host, r.service != NULL ? r.service : "db",
-        w->now.wall_ms);
+        r.host * MS_PER_MIN, w->now.wall_ms);
     assert_answer(w,
                   world_batch(w, peers[r.at], uuids[r.at], 1, "backlog", false, seq, seq, row, ""),
                   200, "");
@@ -121,7 +124,46 @@ static void a_page_leads_with_the_unanswered_alerts_and_their_sites(void **state
     REPORT(&w, FRA, 2);
     run(&w, 40);
     assert_contains(last_to(&w, TEXT),
-                    "at fra1, ams1\\nNo response\\n2 alerts: db2 fra1, db1 ams1");
+                    "at fra1, ams1\\nNo response\\nNew since 1 Jan 00:02 UTC: db2 at fra1\\n"
+                    "1 earlier alert is still firing.\\n");
+    assert_contains(last_to(&w, HOOK), "db1");
+    world_clear(&w);
+}
+
+static void a_page_after_an_unanswered_run_says_which_alerts_are_new(void **state UNUSED)
+{
+    struct world w;
+
+    start(&w, WEBHOOKS("false") "teams:\n"
+                                "- {name: root, escalation_policy: p}\n"
+                                "- {name: db, escalation_policy: once, owns: [service=db]}\n"
+                                "escalation_policies:\n"
+                                "- {name: p, steps: [{notify: [{receiver: all}], delay: 1h}]}\n"
+                                "- {name: once, on_exhausted: stop, steps: [{notify: [{receiver: "
+                                "all}], delay: 1m}]}\n");
+    REPORT(&w, FRA, 1);
+    run(&w, 70);
+    REPORT(&w, FRA, 3);
+    REPORT(&w, FRA, 2);
+    run(&w, 40);
+    assert_contains(last_to(&w, TEXT), "New since 1 Jan 00:02 UTC: db3, db2\\n1 earlier alert is");
+    world_clear(&w);
+}
+
+static void a_digest_names_the_hosts_of_each_incident(void **state UNUSED)
+{
+    struct world w;
+
+    start(&w, CONFIG("true"));
+    REPORT(&w, FRA, 1, .service = "first");
+    run(&w, 2);
+    REPORT(&w, FRA, 2, .service = "web");
+    for (unsigned host = 3; host <= 8; host++)
+        REPORT(&w, FRA, host);
+    run(&w, 70);
+    assert_contains(last_to(&w, TEXT), "- Down (web, db2) at fra1\\n");
+    assert_contains(last_to(&w, TEXT), "- Down (db: db3, db4, db5, db6 and 2 more) at fra1\\n");
+    assert_contains(last_to(&w, TEXT), "Still unacknowledged: Down (first, db1)");
     world_clear(&w);
 }
 
@@ -230,7 +272,7 @@ static void a_digest_counts_suppressed_and_expired_alerts(void **state UNUSED)
         run(&w, 1);
     }
     run(&w, 180);
-    assert_contains(last_to(&w, TEXT), "- Down (d) at fra1 (and 1 suppressed)\\n");
+    assert_contains(last_to(&w, TEXT), "- Down (d, db4) at fra1 (and 1 suppressed)\\n");
     assert_null(strstr(last_to(&w, TEXT), "ams1"));
     assert_null(strstr(last_to(&w, HOOK), "db9"));
     for (unsigned n = 0; n < 3; n++)
@@ -246,6 +288,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_page_only_counts_the_suppressed_alerts),
         cmocka_unit_test(a_page_leads_with_the_unanswered_alerts_and_their_sites),
+        cmocka_unit_test(a_page_after_an_unanswered_run_says_which_alerts_are_new),
+        cmocka_unit_test(a_digest_names_the_hosts_of_each_incident),
         cmocka_unit_test(an_alert_is_named_unless_every_edge_suppresses_it),
         cmocka_unit_test(a_requested_page_names_suppressed_alerts_if_there_are_no_others),
         cmocka_unit_test(a_resolved_notification_only_counts_the_suppressed_alerts),

@@ -1,0 +1,175 @@
+/* Tests that messages say what their alerts are about. */
+#include "tests/lib/test.h"
+
+#include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/model/alert_subject.h"
+#include "common/core/model/page_wording.h"
+#include "common/core/template/data.h"
+#include "common/core/template/template.h"
+
+#define CALL(name) "{{ template \"" name "\" . }}"
+#define POD(name) \
+    "instance=10.0.0.7:8080;job=kube-state-metrics;service=mon-kube-state-metrics;" \
+    "namespace=shop;pod=" name ";uid=u-" name "|summary=Pod keeps crashing.;" \
+    "description=shop/" name " restarted.;runbook=http://wiki/pods"
+
+static struct labels parse_pairs(struct arena *a, struct str text)
+{
+    struct labels ret = {0};
+
+    for (struct str pair, name; str_split(&text, ';', &pair) && str_split(&pair, '=', &name);)
+        ret = labels_with(a, ret, name, pair);
+    return ret;
+}
+
+/* Each line is an alert in the form "label=value;label=value|annotation=value". */
+static struct notice parse_alerts(struct arena *a, const char *text)
+{
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, 8);
+    struct notice n = {.alerts = v};
+
+    for (struct str rest = str_from(text), line, labels;
+         str_split(&rest, '\n', &line) && str_split(&line, '|', &labels);)
+        v[n.alerts_n++] = (struct notice_alert){.labels = parse_pairs(a, labels),
+                                                .annotations = parse_pairs(a, line),
+                                                .generator_url = STR("http://graph")};
+    n.common_annotations = notice_common_annotations(v, n.alerts_n, a);
+    return n;
+}
+
+static void the_subject_has_the_mentioned_and_the_distinguishing_values(void **state UNUSED)
+{
+    static const char *const cases[][2] = {
+        {POD("web-1"), "shop, web-1"},
+        {POD("web-1") "\n" POD("web-2"), "shop: web-1, web-2"},
+        {"a=db1;b=db;c=old;d=db10|summary=db10 and db1-old", "db10"},
+        {"a=wiki;b=http;c=q1|message=See http://wiki/q1 about q1", "q1"},
+        {"a=db1|summary=主机db1宕机", "db1"},
+        {"a=db1;b=db1|summary=db1", "db1"},
+        {"a=v5;b=v4;c=v3;d=v2;e=v1|summary=v1 v2 v3 v4 v5", "v1, v2, v3, v4"},
+        {"shard=3;tier=5;paid=true|summary=Shard 3 has 5 true errors", "shard 3"},
+        {"alertname=LoadBalancerDown;a=load-balancer;b=lance|summary=load-balancer lance", "lance"},
+        {"severity=high;team=db|summary=db load is high", ""},
+        {"instance=db1:9100|summary=db1 is down", "db1"},
+        {"instance=db1:1|summary=db1\ninstance=db1:2|summary=db1", "db1:1, db1:2"},
+        {"instance=db1:9100;env=prod|summary=Down", "db1:9100"},
+        {"instance=db1;job=node|summary=A node is down", "node, db1"},
+        {"queue=in;env=prod\nqueue=out;env=prod", "in, out"},
+        {"instance=db1;disk=/a|summary=/a\ninstance=db2;disk=/b|summary=/b", "/a db1, /b db2"},
+        {"instance=db1;disk=/a\ninstance=db1;disk=/b", "db1: /a, /b"},
+        {POD("web") "\n" POD("db") "\n" POD("c1") "\n" POD("c2") "\n" POD("c3"),
+         "shop: web, db, c1, c2 and 1 more"},
+        {"instance=db1;site=ams1\ninstance=db2;site=fra1", "db1 at ams1, db2 at fra1"},
+    };
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct notice n = parse_alerts(a, cases[i][0]);
+
+        assert_str_eq(alerts_subject(a, n.alerts, n.alerts_n, n.alerts_n, STR_EMPTY), cases[i][1]);
+    }
+}
+
+static void shown_values_make_room_and_differing_values_take_precedence(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct notice n = parse_alerts(
+        a, "a=v1;b=v2;c=v3;d=v4;e=v5|summary=v1 v2 v3 v4 v5\na=v1;b=v2;c=v3;d=v4;e=v6");
+
+    assert_str_eq(alert_subject(a, n.alerts, NULL, 0, STR("v2 v10")), "v1, v3, v4, v5");
+    assert_str_eq(alert_subject(a, n.alerts, n.alerts, 2, STR_EMPTY), "v1, v2, v3, v5");
+}
+
+static void a_long_value_keeps_both_ends(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct notice n = parse_alerts(a, arena_fmt(a, "instance=a\t%0500d", 7).p);
+
+    assert_str_eq(alert_subject(a, n.alerts, NULL, 0, STR_EMPTY),
+                  arena_fmt(a, "a %048d..%050d", 0, 7).p);
+}
+
+static void a_title_names_an_exporter_only_if_it_may_be_the_problem(void **state UNUSED)
+{
+    static const char *const cases[][3] = {
+        {POD("web-1"), "mon-kube-state-metrics", "shop, web-1"},
+        {POD("web-1"), "prod, mon-kube-state-metrics", "prod, shop, web-1"},
+        {POD("web-1"), "10.0.0.7:8080, kube-state-metrics, shop, web-1, mon-kube-state-metrics",
+         "shop, web-1"},
+        {POD("web-1"), "checkout", "checkout"},
+        {"service=db-exporter|summary=Down", "db-exporter", "db-exporter"},
+        {"service=db-exporter;env=prod|summary=db-exporter in prod", "db-exporter", "db-exporter"},
+    };
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+        assert_str_eq(
+            alerts_detail(a, parse_alerts(a, cases[i][0]).alerts, 1, str_from(cases[i][1])),
+            cases[i][2]);
+}
+
+static void messages_name_the_namespace_and_pods_instead_of_their_exporter(void **state UNUSED)
+{
+    static const struct {
+        const char *text, *want;
+        enum notice_event event;
+        size_t new_alerts;
+    } cases[] = {
+        {CALL("twilio.default.text"),
+         "Crash (shop)\nPod keeps crashing.\n2 alerts: web-1, web-2\n"
+         "Severity: critical. Started 1 Jan 00:00 UTC. Step 1. Incident a1."},
+        {CALL("twilio.default.speech"),
+         "On-call alert. Crash (shop). Pod keeps crashing.\n2 alerts: web-1, web-2."},
+        {CALL("sms.default.text"), "Crash (shop): web-1, web-2. Pod keeps crashing."},
+        {CALL("sms.default.text"), "Resolved: Crash (shop): web-1, web-2. Pod keeps crashing.",
+         NOTICE_RESOLVED},
+        {CALL("sms.default.text"),
+         "Crash (shop): web-1. New since 1 Jan 01:00 UTC. Pod keeps crashing. "
+         "1 earlier alert is still firing.",
+         .new_alerts = 1},
+        {CALL("pagerduty.default.description"),
+         "Crash (shop) - Pod keeps crashing. (web-1, web-2)"},
+        {"{{ with .Incident }}{{ .Detail }}|{{ .Subject }}|{{ .Description }}|{{ .RunbookURL }}|"
+         "{{ .GraphURL }}{{ end }}",
+         "mon-kube-state-metrics|shop: web-1, web-2|shop/web-1 restarted.|http://wiki/pods|"
+         "http://graph"},
+    };
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct template_set *set = template_set_load(NULL, 0, NULL);
+    struct notice n = parse_alerts(a, POD("web-1") "\n" POD("web-2"));
+    struct notice_page page = {.incident = STR("a1"),
+                               .title = STR("Crash"),
+                               .detail = STR("mon-kube-state-metrics"),
+                               .severity = STR("critical"),
+                               .new_since_wall_ms = MS_PER_H};
+
+    n.page = &page;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct str got = STR_EMPTY;
+        struct err err = {0};
+
+        page.event = cases[i].event;
+        page.new_alerts = cases[i].new_alerts;
+        assert_int_equal(template_execute(set, TEMPLATE_TEXT, str_from(cases[i].text),
+                                          data_from_notice(a, &n, (struct labels){0}),
+                                          &(struct template_env){0}, a, &got, &err),
+                         0);
+        assert_str_eq(got, cases[i].want);
+    }
+    page_set_listing(a, &page, n.alerts, 2, 2);
+    assert_str_eq(page.listing.both, "shop: web-1, web-2");
+    template_set_free(set);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_subject_has_the_mentioned_and_the_distinguishing_values),
+        cmocka_unit_test(shown_values_make_room_and_differing_values_take_precedence),
+        cmocka_unit_test(a_long_value_keeps_both_ends),
+        cmocka_unit_test(a_title_names_an_exporter_only_if_it_may_be_the_problem),
+        cmocka_unit_test(messages_name_the_namespace_and_pods_instead_of_their_exporter),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
