@@ -56,10 +56,14 @@ static bool is_exporter(struct str value)
            str_ends(value, STR("kubelet")) || str_ends(value, STR("cadvisor"));
 }
 
-static bool is_scrape_address(struct str value)
+/* On Kubernetes, an IP address with a port belongs to the exporter's pod. Elsewhere, it may be the
+ * only name of the host. */
+static bool is_scrape_address(const struct alert_subject *s, struct str value)
 {
-    return is_exporter(value) ||
-           (without_port(value).n < value.n && (ascii_is_digit(value.p[0]) || value.p[0] == '['));
+    bool is_address =
+        without_port(value).n < value.n && (ascii_is_digit(value.p[0]) || value.p[0] == '[');
+
+    return is_exporter(value) || (is_address && labels_get(s->labels, STR("namespace")).n > 0);
 }
 
 /* Such a value means nothing without the name of its label. */
@@ -210,7 +214,7 @@ const struct alert_subject *alert_subject_find(struct arena *a, const struct not
     bool is_own = instance != NULL && differs(instance, compared);
 
     if (instance != NULL &&
-        (!s->names_an_object || (is_own && !is_scrape_address(instance->value))))
+        (!s->names_an_object || (is_own && !is_scrape_address(s, instance->value))))
         add_label(s, instance, is_own);
     for (size_t i = 0; i < compared.n; i++) {
         if (&peers[i] != alert)
@@ -244,9 +248,15 @@ static void add_shortened(struct buf *b, struct str text)
     words_add_line(b, text);
 }
 
-static void add_text(struct buf *b, const struct subject_value *value)
+static bool is_self_explanatory(const struct subject_value *value)
 {
-    if (needs_name(value->text)) {
+    return STR_IS_ONE_OF(value->label->name, "alertname", "instance", "host", "hostname", "name") ||
+           str_starts(value->text, value->label->name);
+}
+
+static void add_text(struct buf *b, const struct subject_value *value, bool is_labeled)
+{
+    if (needs_name(value->text) || (is_labeled && !is_self_explanatory(value))) {
         add_shortened(b, value->label->name);
         buf_add_char(b, ' ');
     }
@@ -278,8 +288,8 @@ static void choose(const struct alert_subject *s, enum subject_part part, struct
     }
 }
 
-struct str alert_subject_text(struct arena *a, const struct alert_subject *s,
-                              enum subject_part part, struct str shown)
+static struct str text_of(struct arena *a, const struct alert_subject *s, enum subject_part part,
+                          struct str shown, bool is_labeled)
 {
     bool chosen[LABELS_READ] = {0};
     struct buf b = BUF_EMPTY;
@@ -290,13 +300,25 @@ struct str alert_subject_text(struct arena *a, const struct alert_subject *s,
             continue;
         /* In a list of alerts, commas separate the alerts. */
         add_separator(&b, part == SUBJECT_OWN ? " " : ", ");
-        add_text(&b, &s->v[i]);
+        add_text(&b, &s->v[i], is_labeled);
     }
     if (part != SUBJECT_SHARED && s->site.n > 0) {
         add_separator(&b, " at ");
         add_shortened(&b, s->site);
     }
     return buf_take(&b, a);
+}
+
+struct str alert_subject_text(struct arena *a, const struct alert_subject *s,
+                              enum subject_part part, struct str shown)
+{
+    return text_of(a, s, part, shown, false);
+}
+
+struct str alert_subject_labeled(struct arena *a, const struct alert_subject *s,
+                                 enum subject_part part, struct str shown)
+{
+    return text_of(a, s, part, shown, true);
 }
 
 struct str alert_subject_list(struct arena *a, const struct alert_subject *const *v, size_t n,
@@ -341,7 +363,7 @@ static void add_to_detail(struct buf *b, const struct subject_value *value)
 {
     struct buf text CLEARED = BUF_EMPTY;
 
-    add_text(&text, value);
+    add_text(&text, value, false);
     if (b->n + strlen(", ") + text.n > DETAIL_BYTES_SHOWN || has_words(buf_str(b), buf_str(&text)))
         return;
     add_separator(b, ", ");
@@ -355,7 +377,7 @@ static bool remove_exporter(struct buf *b, const struct alert_subject *s, struct
 
     for (struct str value; str_split(&detail, ',', &value);) {
         value = str_trim(value);
-        if (is_scrape_address(value) && !is_in_subject(s, value)) {
+        if (is_scrape_address(s, value) && !is_in_subject(s, value)) {
             found = true;
             continue;
         }
@@ -382,7 +404,7 @@ struct str alert_subject_detail(struct arena *a, const struct alert_subject *s, 
     /* The instance may be all that distinguishes this incident from another. */
     const struct label *instance = find_instance(s);
 
-    if (is_long && instance != NULL && !is_scrape_address(instance->value) &&
+    if (is_long && instance != NULL && !is_scrape_address(s, instance->value) &&
         !is_in_subject(s, instance->value) && has_words(detail, instance->value))
         add_to_detail(&b, &(struct subject_value){.label = instance, .text = instance->value});
     return buf_take(&b, a);

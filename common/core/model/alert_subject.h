@@ -30,6 +30,9 @@ const struct alert_subject *alert_subject_find(struct arena *a, const struct not
 /* Returns at most four values, and prefers those that differ. */
 struct str alert_subject_text(struct arena *a, const struct alert_subject *s,
                               enum subject_part part, struct str shown);
+/* Like alert_subject_text, but says what each value is, as in "namespace shop, pod web-1". */
+struct str alert_subject_labeled(struct arena *a, const struct alert_subject *s,
+                                 enum subject_part part, struct str shown);
 /* Returns the subject of `total` alerts, such as "shop: web-1, web-2 and 7 more", from the subjects
  * of the first `n`. `prefix` is put before the shared values, and may be "". */
 struct str alert_subject_list(struct arena *a, const struct alert_subject *const *v, size_t n,
@@ -38,7 +41,7 @@ struct str alert_subject_list(struct arena *a, const struct alert_subject *const
  * labels. The shared values replace an exporter's name, or a list that is too long to read. */
 struct str alert_subject_detail(struct arena *a, const struct alert_subject *s, struct str detail);
 
-/* These shortcuts find the subjects and call the three functions above. */
+/* These shortcuts find the subjects and call the functions above. */
 struct str alert_subject(struct arena *a, const struct notice_alert *alert,
                          const struct notice_alert *peers, size_t peers_n, struct str shown);
 struct str alerts_subject(struct arena *a, const struct notice_alert *alerts, size_t n,

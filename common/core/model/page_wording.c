@@ -120,19 +120,24 @@ static bool has_shared_text(const struct notice *n)
            !needs_excerpt(&n->alerts[0], n->page->title);
 }
 
-/* For example, "Pod is not ready (shop, web-1)." */
+/* For example, "Pod is not ready (namespace shop, pod web-1)." */
 static struct str with_subject(struct arena *a, struct str text, const struct alert_subject *s,
                                enum subject_part part, struct str title)
 {
     struct str shown = notice_full_title(a, title, first_runes(text, DESCRIPTION_RUNES));
-    struct str subject = alert_subject_text(a, s, part, shown);
+    struct str subject = alert_subject_labeled(a, s, part, shown);
     bool has_period = str_ends(text, STR(".")) && !str_ends(text, STR(".."));
     struct buf b = BUF_EMPTY;
 
     if (subject.n == 0)
         return text;
     buf_add_str(&b, str_sub(text, 0, text.n - has_period));
-    buf_add_fmt(&b, " (" STR_FMT ")%s", STR_ARG(subject), has_period ? "." : "");
+    if (str_ends(buf_str(&b), STR(")")))
+        buf_add_fmt(&b, ": " STR_FMT, STR_ARG(subject));
+    else
+        buf_add_fmt(&b, " (" STR_FMT ")", STR_ARG(subject));
+    if (has_period)
+        buf_add_char(&b, '.');
     return buf_take(&b, a);
 }
 

@@ -56,6 +56,8 @@ static void the_subject_has_the_mentioned_and_the_distinguishing_values(void **s
         {"instance=db1;job=node|summary=A node is down", "node, db1"},
         {"queue=in;env=prod\nqueue=out;env=prod", "in, out"},
         {"instance=db1;disk=/a|summary=/a\ninstance=db2;disk=/b|summary=/b", "/a db1, /b db2"},
+        {"instance=192.0.2.1:9;disk=/a|summary=/a\ninstance=192.0.2.2:9;disk=/b|summary=/b",
+         "/a 192.0.2.1:9, /b 192.0.2.2:9"},
         {"instance=db1;disk=/a\ninstance=db1;disk=/b", "db1: /a, /b"},
         {POD("web") "\n" POD("db") "\n" POD("c1") "\n" POD("c2") "\n" POD("c3"),
          "shop: web, db, c1, c2 and 1 more"},
@@ -106,6 +108,25 @@ static void a_title_names_an_exporter_only_if_it_may_be_the_problem(void **state
         assert_str_eq(
             alerts_detail(a, parse_alerts(a, cases[i][0]).alerts, 1, str_from(cases[i][1])),
             cases[i][2]);
+}
+
+static void a_summary_is_followed_by_the_values_that_it_lacks(void **state UNUSED)
+{
+    static const char *const cases[][2] = {
+        {POD("web-1"), "Pod keeps crashing (namespace shop, pod web-1)."},
+        {"rack=rack7;unit=ups|summary=ups failed;description=In rack7", "ups failed (rack7)"},
+        {"instance=db1|summary=No response (ICMP).", "No response (ICMP): db1."},
+        {"instance=db1|description=db1 is down", "db1 is down"},
+    };
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct notice_page page = {.title = STR("Broken")};
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct notice n = parse_alerts(a, cases[i][0]);
+
+        n.page = &page;
+        assert_str_eq(page_wording_of(a, &n).alerts[0].entry, cases[i][1]);
+    }
 }
 
 static void messages_name_the_namespace_and_pods_instead_of_their_exporter(void **state UNUSED)
@@ -168,6 +189,7 @@ int main(void)
         cmocka_unit_test(shown_values_make_room_and_differing_values_take_precedence),
         cmocka_unit_test(a_long_value_keeps_both_ends),
         cmocka_unit_test(a_title_names_an_exporter_only_if_it_may_be_the_problem),
+        cmocka_unit_test(a_summary_is_followed_by_the_values_that_it_lacks),
         cmocka_unit_test(messages_name_the_namespace_and_pods_instead_of_their_exporter),
     };
 
