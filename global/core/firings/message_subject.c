@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/model/alert_subject.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/standing.h"
@@ -233,4 +234,20 @@ struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct 
                                      .fp = report->fp};
     }
     return v;
+}
+
+struct str incident_shown_title(const struct incident *i, struct arena *a)
+{
+    struct notice_alert alerts[ALERT_SUBJECT_COMPARED_MAX] = {0};
+    const struct report *report;
+    size_t n = 0;
+
+    TAILQ_FOREACH (report, &i->reports, incident_link) {
+        alerts[n] =
+            (struct notice_alert){.labels = report->s.labels, .annotations = report->s.annotations};
+        if (++n == ARRAY_SIZE(alerts))
+            break;
+    }
+    return notice_full_title(a, str_from(i->title),
+                             alerts_detail(a, alerts, n, incident_detail(i, a)));
 }

@@ -36,3 +36,6 @@ struct message_subject message_subject_of(const struct global *g, const struct i
                                           const struct notice_page *page, struct arena *a);
 /* Copies the alerts, because reports can change while a message is in flight. */
 struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct arena *a);
+
+/* Returns the title and detail as pages show them, for other messages about the incident. */
+struct str incident_shown_title(const struct incident *i, struct arena *a);

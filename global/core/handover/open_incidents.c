@@ -3,7 +3,7 @@
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/incident/grouping.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
@@ -71,7 +71,7 @@ static void add_line(const struct global *g, struct buf *b, size_t number,
                      const struct listed_incident *l)
 {
     struct arena *a CLEARED_ARENA = arena_new(256);
-    struct str title = incident_full_title(l->incident, a);
+    struct str title = incident_shown_title(l->incident, a);
     size_t kept = utf8_truncated_length(title, TITLE_BYTES_MAX);
 
     buf_add_fmt(b, "%zu. " STR_FMT "%s (", number, STR_ARG(str_sub(title, 0, kept)),

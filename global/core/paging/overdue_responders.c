@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/grouping.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/urgency.h"
@@ -68,7 +68,7 @@ static void notify_author(struct global *g, const struct incident *i,
     if (user_notices_about(g, about) > 0)
         return;
     const struct person *author = global_config_find_user(node_config(g), str_from(d->by));
-    struct str name = responder_name(d, a), title = incident_full_title(i, a);
+    struct str name = responder_name(d, a), title = incident_shown_title(i, a);
     const struct user_notice_content notice = {
         .about = about,
         .about_label = "request",

@@ -5,8 +5,8 @@
 #include "global/core/config/config.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
-#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline_mirror.h"
@@ -124,7 +124,7 @@ static struct items find_items(const struct global *g, const struct site *site, 
 /* It names an incident, because some chat services show only this line. */
 static struct str headline(const struct site *site, struct items items, struct arena *a)
 {
-    struct str title = incident_full_title(items.v[0].incident, a);
+    struct str title = incident_shown_title(items.v[0].incident, a);
 
     return arena_fmt(a, "Acknowledged on standby at %s: " STR_FMT " (by %s)%s", site->name,
                      STR_ARG(title), items.v[0].ack->by,
@@ -139,7 +139,7 @@ static struct str summary(const struct site *site, struct items items, struct ar
                 "While site %s was disconnected, someone outside team " STR_FMT " acknowledged ",
                 site->name, STR_ARG(items.v[0].incident->team->name));
     for (size_t n = 0; n < items.n && n < LISTED_MAX; n++) {
-        struct str title = incident_full_title(items.v[n].incident, a);
+        struct str title = incident_shown_title(items.v[n].incident, a);
 
         buf_add_fmt(&b, "%s" STR_FMT " (%.8s, by %s)", n > 0 ? ", " : "", STR_ARG(title),
                     items.v[n].incident->id, items.v[n].ack->by);

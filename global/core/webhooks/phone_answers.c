@@ -7,9 +7,9 @@
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/digest_members.h"
-#include "global/core/incident/grouping.h"
 #include "global/core/lifecycle/ack_propagation_check.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
@@ -21,7 +21,7 @@
 
 static const char *title_of(const struct incident *i, struct out *out)
 {
-    return incident_full_title(i, out_arena(out)).p;
+    return incident_shown_title(i, out_arena(out)).p;
 }
 
 struct str phone_describe_ack(const struct global *g, const struct incident *i,

@@ -1,5 +1,6 @@
 /* Tests what messages say about suppressed alerts (M9) and about alerts that only expired (M1). */
 #include "common/core/model/forward_wait.h"
+#include "global/core/firings/message_subject.h"
 #include "tests/unit/global/incident_world.h"
 
 #define HOOK "http://hook/"
@@ -26,7 +27,7 @@ enum edge { FRA, FRA_PEER, AMS, EDGES };
 struct reported_row {
     enum edge at;
     unsigned host;
-    const char *name, *service, *suppressed;
+    const char *name, *service, *description, *suppressed;
     const char *ended; /* The reason of a resolve. */
 };
 
@@ -52,12 +53,13 @@ static void report(struct world *w, struct reported_row r)
         "{\"seq\":%lu,\"kind\":\"episode\",\"fp\":\"%016x\",\"episode\":%lu,\"state\":\"%s\","
         "\"reason\":\"%s\",\"suppressed\":\"%s\",\"labels\":{\"alertname\":\"%s\","
         "\"host\":\"db%u\",\"service\":\"%s\",\"severity\":\"critical\"},"
-        "\"annotations\":{\"summary\":\"No response\"},\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,"
+        "\"annotations\":{\"summary\":\"No "
+        "response\",\"description\":\"%s\"},\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,"
         "\"first_seen_ms\":1}",
         seq, r.host, episodes[r.at][r.host], r.ended != NULL ? "resolved" : "firing",
         r.ended != NULL ? r.ended : "open", r.suppressed != NULL ? r.suppressed : "",
         r.name != NULL ? r.name : "Down", r.host, r.service != NULL ? r.service : "db",
-        r.host * MS_PER_MIN, w->now.wall_ms);
+        r.description != NULL ? r.description : "", r.host * MS_PER_MIN, w->now.wall_ms);
     assert_answer(w,
                   world_batch(w, peers[r.at], uuids[r.at], 1, "backlog", false, seq, seq, row, ""),
                   200, "");
@@ -147,6 +149,20 @@ static void a_page_after_an_unanswered_run_says_which_alerts_are_new(void **stat
     REPORT(&w, FRA, 2);
     run(&w, 40);
     assert_contains(last_to(&w, TEXT), "New since 1 Jan 00:02 UTC: db3, db2\\n1 earlier alert is");
+    world_clear(&w);
+}
+
+static void only_the_webhook_keeps_an_exporter_as_the_detail(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct world w;
+
+    start(&w, CONFIG("false"));
+    REPORT(&w, FRA, 1, .service = "sql-exporter", .description = "db1 is down");
+    run(&w, 2);
+    assert_contains(last_to(&w, TEXT), "Down (db1) at fra1\\nNo response\\n");
+    assert_contains(last_to(&w, HOOK), "\"detail\":\"sql-exporter\"");
+    assert_str_eq(incident_shown_title(newest(&w), a), "Down (db1)");
     world_clear(&w);
 }
 
@@ -289,6 +305,7 @@ int main(void)
         cmocka_unit_test(a_page_only_counts_the_suppressed_alerts),
         cmocka_unit_test(a_page_leads_with_the_unanswered_alerts_and_their_sites),
         cmocka_unit_test(a_page_after_an_unanswered_run_says_which_alerts_are_new),
+        cmocka_unit_test(only_the_webhook_keeps_an_exporter_as_the_detail),
         cmocka_unit_test(a_digest_names_the_hosts_of_each_incident),
         cmocka_unit_test(an_alert_is_named_unless_every_edge_suppresses_it),
         cmocka_unit_test(a_requested_page_names_suppressed_alerts_if_there_are_no_others),
