@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str text = fuzz_text(data, size);
     struct arena *a = arena_new(0);
-    struct str fitted = sms_fit(sms_simplify(text, a), a).text;
+    struct str fitted = sms_fit(text, a).text;
 
     assert(str_eq(sms_fit(fitted, a).text, fitted));
     read_callback(&(struct engine_request){.query = text, .body = STR_EMPTY}, a);

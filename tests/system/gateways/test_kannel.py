@@ -90,7 +90,7 @@ def test_a_page_fits_one_sms_and_is_reported_as_delivered(c):
     c.fire("Replication", description="🔥 The replica “db1” is behind — 41°C. " * 20)
     code = c.code("dba", "Replication")
     text = next(text for text in c.texts("dba") if text.startswith(code))
-    assert code.startswith("G") and 150 < len(text) <= 160 and text.endswith("..")
+    assert code.startswith("G") and 150 < len(text) <= 160 and text.endswith("(..)")
     assert '* The replica "db1" is behind - 41C.' in text
     until("the report", lambda: c.callbacks("delivered", GLOBALS))
 

@@ -192,11 +192,21 @@ int sms_gateway_prepare(const struct sms_gateway *gw, struct message *m, struct 
     const struct sms_code_key key = {gw->code_prefix, sms_gateway_secret(gw, m->call->env->files),
                                      phone_number_digits(number, a)};
     struct str code = code_of(&key, m->call);
+    struct sms_text text;
 
     if (number.n == 0)
         return err_set(err, -ENXIO, "the recipient has no contact \"" STR_FMT "\"",
                        STR_ARG(gw->contact));
     set_data(m, &key, number, code, (struct sms_text){.text = STR_EMPTY});
-    set_data(m, &key, number, code, sms_fit(sms_simplify(render_text(gw, m, code), a), a));
+    text = sms_fit(render_text(gw, m, code), a);
+    if (text.is_cut) {
+        struct sms_text brief;
+
+        /* With .SMS.Unicode, the template can omit words to make room for another script. */
+        set_data(m, &key, number, code, (struct sms_text){.text = STR_EMPTY, .is_unicode = true});
+        brief = sms_fit(render_text(gw, m, code), a);
+        text = brief.is_unicode ? brief : text;
+    }
+    set_data(m, &key, number, code, text);
     return 0;
 }

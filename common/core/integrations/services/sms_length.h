@@ -7,13 +7,18 @@
 #define SMS_SEPTETS_MAX 160
 #define SMS_UNITS_MAX 70
 
+/* The ending of the default text of a page, and what replaces it as the text grows. A reply is
+ * recognized as a pasted page by these endings, so they must be something that no one types. */
+#define SMS_INSTRUCTION " Reply with the code to acknowledge."
+#define SMS_SHORT_INSTRUCTION " Reply with the code."
+#define SMS_OMISSION "(..)"
+
 struct sms_text {
     struct str text;
     bool is_unicode; /* The text has a character that is not in the GSM alphabet. */
+    bool is_cut;     /* More than accents, typography and the instruction was lost. */
 };
 
-/* Uses the encoding that keeps more of the text. A shortened text ends with "..". */
+/* Until the text fits, this simplifies accents, punctuation and emoji, shortens the instruction,
+ * drops it, and finally cuts the end. */
 struct sms_text sms_fit(struct str text, struct arena *a);
-/* Replaces typographic punctuation and emoji in a text that is too long for UTF-16, because one
- * such character would cost more than half of the SMS. */
-struct str sms_simplify(struct str text, struct arena *a);

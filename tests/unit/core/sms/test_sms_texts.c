@@ -105,7 +105,7 @@ static void a_text_fits_one_sms(void **state UNUSED)
         const char *character;
         size_t capacity;
         bool is_unicode;
-    } cases[] = {{"a", 160}, {"ü", 160}, {"[", 80}, {"€", 80}, {"ж", 70, true}, {"🔥", 35, true}};
+    } cases[] = {{"a", 160}, {"ü", 160}, {"[", 80}, {"€", 80}, {"ж", 70, true}, {"𠮷", 35, true}};
     struct arena *a CLEARED_ARENA = arena_new(0);
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
@@ -117,7 +117,7 @@ static void a_text_fits_one_sms(void **state UNUSED)
         assert_true(str_eq(sms_fit(buf_str(&b), a).text, buf_str(&b)));
         buf_add_str(&b, STR("a"));
         shortened = sms_fit(buf_str(&b), a);
-        assert_true(str_ends(shortened.text, STR("..")));
+        assert_true(str_ends(shortened.text, STR("(..)")));
         assert_true(str_eq(sms_fit(shortened.text, a).text, shortened.text));
         assert_int_equal(shortened.is_unicode, cases[n].is_unicode);
     }
@@ -150,6 +150,33 @@ static void the_limit_ignores_repeats_and_expires(void **state UNUSED)
     VEC_CLEAR(&all);
 }
 
+static void accents_and_fixed_words_give_way_first(void **state UNUSED)
+{
+#define TEN "0123456789"
+#define SIXTY TEN TEN TEN TEN TEN TEN
+    static const struct {
+        const char *text, *fitted;
+        bool is_unicode;
+    } cases[] = {{"Córdoba", "Córdoba", true},
+                 {"Córdoba Łódź Huế Brașov Co\u0301rdoba Köln " SIXTY,
+                  "Cordoba Lodz Hue Brasov Cordoba Köln " SIXTY},
+                 {SIXTY SIXTY SMS_INSTRUCTION, SIXTY SIXTY SMS_INSTRUCTION},
+                 {SIXTY SIXTY TEN SMS_INSTRUCTION, SIXTY SIXTY TEN " Reply with the code."},
+                 {SIXTY SIXTY TEN TEN SMS_INSTRUCTION, SIXTY SIXTY TEN TEN "(..)"},
+                 {SIXTY "Сбой диска" SMS_INSTRUCTION, SIXTY "Сбой диска", true},
+                 {SIXTY "Сбой диска db1" SMS_INSTRUCTION, SIXTY "Сбой д(..)", true},
+                 {"λ " SIXTY TEN SMS_INSTRUCTION, "? " SIXTY TEN SMS_INSTRUCTION},
+                 {SIXTY TEN " Сбой диска db1", SIXTY TEN " ? db1"}};
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
+        struct sms_text fitted = sms_fit(str_from(cases[n].text), a);
+
+        assert_str_eq(fitted.text, cases[n].fitted);
+        assert_int_equal(fitted.is_unicode, cases[n].is_unicode);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -160,6 +187,7 @@ int main(void)
         cmocka_unit_test(a_text_fits_one_sms),
         cmocka_unit_test(numbers_match_however_they_are_written),
         cmocka_unit_test(the_limit_ignores_repeats_and_expires),
+        cmocka_unit_test(accents_and_fixed_words_give_way_first),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
