@@ -4,6 +4,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_arena_tree.h"
 #include "common/core/integrations/phone_number.h"
+#include "common/core/sms/reply_cleanup.h"
 
 /* The content type is ignored, because many gateways cannot set it. */
 struct sms_fields sms_fields_parse(const struct engine_request *r, struct arena *a)
@@ -54,26 +55,6 @@ bool sms_fields_have_secret(const struct sms_fields *f, const struct sms_gateway
     return is_secret(field(f, gw->fields.secret), secret) || is_secret(f->bearer, secret);
 }
 
-/* Turns "G 12345678" into "G12345678". Only the gateway's own prefix is joined, because a reply
- * such as "code 12345678" would otherwise look like another tier's code and get no response. */
-static struct str join_code(struct str text, struct str prefix, struct arena *a)
-{
-    for (size_t start = 0; start + prefix.n < text.n; start++) {
-        size_t end = start + prefix.n, digits = end;
-
-        if (start > 0 && !ascii_is_space(text.p[start - 1]))
-            continue;
-        if (!str_eq_nocase(str_sub(text, start, end), prefix))
-            continue;
-        while (digits < text.n && text.p[digits] == ' ')
-            digits++;
-        if (digits < text.n && ascii_is_digit(text.p[digits]))
-            return arena_fmt(a, STR_FMT STR_FMT, STR_ARG(str_sub(text, 0, end)),
-                             STR_ARG(str_sub(text, digits, text.n)));
-    }
-    return text;
-}
-
 struct sms_callback sms_callback_read(const struct sms_fields *f, const struct sms_gateway *gw,
                                       struct arena *a)
 {
@@ -83,6 +64,10 @@ struct sms_callback sms_callback_read(const struct sms_fields *f, const struct s
     struct sms_callback ret = {.number = str_sub(id, separator + 1, id.n),
                                .reply = sms_reply_parse_coded(str_sub(id, 0, separator), a)};
 
+    text = sms_join_code(text, gw->code_prefix, a);
+    /* A report that repeats the sent text must never acknowledge its page. */
+    if (status.n == 0 && ret.reply.digits.n == 0)
+        text = sms_remove_pasted_page(text, gw->code_prefix, a);
     /* Some gateways give replies a status too, and some repeat the sent text in their reports. */
     if (str_is_among(status, gw->delivered.v, gw->delivered.n))
         ret.kind = SMS_CALLBACK_DELIVERED;
@@ -92,6 +77,6 @@ struct sms_callback sms_callback_read(const struct sms_fields *f, const struct s
         ret.kind = SMS_CALLBACK_OTHER_STATUS;
     else if (from.n > 0)
         ret = (struct sms_callback){SMS_CALLBACK_REPLY, phone_number_digits(from, a),
-                                    sms_reply_parse_coded(join_code(text, gw->code_prefix, a), a)};
+                                    sms_reply_parse_coded(text, a)};
     return ret;
 }

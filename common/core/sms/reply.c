@@ -3,10 +3,10 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
+#include "common/core/integrations/services/sms_code.h"
 #include "common/core/notify/digest.h"
 
-#define ID_DIGITS_MIN 6   /* The shortest ID prefix that incident_find accepts. */
-#define CODE_DIGITS_MIN 4 /* The code of a test page is the shortest. */
+#define ID_DIGITS_MIN 6 /* The shortest ID prefix that incident_find accepts. */
 
 static const char *const commands[] = {"1", "ack", "acked", "acknowledge", "acknowledged", NULL};
 static const char *const agreement[] = {"ok", "okay", "yes", NULL};
@@ -15,9 +15,11 @@ static const char *const agreement[] = {"ok", "okay", "yes", NULL};
  * do its skin tones and its variation selector. Other emoji do not, because they may mean "no". */
 static size_t separator_length(struct str text, size_t at)
 {
-    static const char *const marks[] = {",",          "!",          ";",          "\"",
-                                        "\U0001F44D", "\U0001F3FB", "\U0001F3FC", "\U0001F3FD",
-                                        "\U0001F3FE", "\U0001F3FF", "\uFE0F"};
+    static const char *const marks[] = {
+        ",",          "!",          ";",          "\"",         "\U0001F44D", "\U0001F3FB",
+        "\U0001F3FC", "\U0001F3FD", "\U0001F3FE", "\U0001F3FF", "\uFE0F",     "'",
+        "‘",          "’",          "‚",          "“",          "”",          "„",
+        "«",          "»",          "\u00A0",     "\u202F"};
 
     for (size_t n = 0; n < ARRAY_SIZE(marks); n++) {
         struct str mark = str_from(marks[n]);
@@ -196,7 +198,7 @@ static bool read_prefixed_code(struct str word, struct sms_coded_reply *ret)
 
     while (letters < word.n && ascii_is_letter(word.p[letters]))
         letters++;
-    if (letters == 0 || word.n - letters < CODE_DIGITS_MIN)
+    if (letters == 0 || word.n - letters < SMS_CODE_DIGITS_MIN)
         return false;
     if (!str_to_u64(str_sub(word, letters, word.n), &number))
         return false;

@@ -12,6 +12,7 @@
 
 #define SMS_PREFIX_MAX 8
 #define SMS_CODE_DIGITS 8
+#define SMS_CODE_DIGITS_MIN 4 /* The code of a test page is the shortest. */
 #define SMS_CODE_LIFETIME_MS (48 * MS_PER_H)
 
 struct sms_code_key {

@@ -10,6 +10,7 @@
 #include "common/core/sms/limits.h"
 #include "common/core/sms/reply.h"
 
+#define PAGE "G69036675 7 incidents at fra1." SMS_INSTRUCTION
 #define START_MS 1800000000000
 
 static void no_code_is_reused_within_48_hours(void **state UNUSED)
@@ -74,7 +75,7 @@ static void only_a_clear_reply_counts(void **state UNUSED)
     }
 }
 
-static void a_space_may_follow_the_prefix(void **state UNUSED)
+static void a_code_may_be_grouped_quoted_or_pasted_with_its_page(void **state UNUSED)
 {
     static const struct {
         const char *text, *digits;
@@ -83,10 +84,30 @@ static void a_space_may_follow_the_prefix(void **state UNUSED)
                  {"ack+g++69036675", "69036675", SMS_VERB_ACK},
                  {"G+69036675+snooze+2+h", "69036675", SMS_VERB_SNOOZE},
                  {"G+69036675+not+mine", "69036675", SMS_VERB_UNCLEAR},
+                 {"G6903+6675", "69036675", SMS_VERB_ACK},
+                 {"g-69-03-66-75.", "69036675", SMS_VERB_ACK},
+                 {"G\u00a06903–6675+1", "69036675", SMS_VERB_ACK},
+                 {"“G+69036675”", "69036675", SMS_VERB_ACK},
+                 {"‘G69036675’", "69036675", SMS_VERB_ACK},
+                 {PAGE, "69036675", SMS_VERB_ACK},
+                 {"„" PAGE "“ ok", "69036675", SMS_VERB_ACK},
+                 {"G69036675 Сбой д(..)", "69036675", SMS_VERB_ACK},
+                 {"G69036675 Down. Reply with the code.", "69036675", SMS_VERB_ACK},
+                 {PAGE " snooze 2h", "69036675", SMS_VERB_SNOOZE},
+                 {PAGE " not mine", "69036675", SMS_VERB_UNCLEAR},
+                 {PAGE "\nI can’t", "69036675", SMS_VERB_UNCLEAR},
+                 {"Disliked “" PAGE "”", "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 not mine\n" PAGE, "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 I am away..", "69036675", SMS_VERB_UNCLEAR},
+                 {PAGE "&status=queued", "69036675", SMS_VERB_UNCLEAR},
+                 {PAGE "&id=G69036675-491", "69036675", SMS_VERB_UNCLEAR},
+                 {"G+12+34", "1234", SMS_VERB_ACK},
                  {"ring+69036675", "", SMS_VERB_UNCLEAR},
                  {"G+", "", SMS_VERB_UNCLEAR}};
-    const struct sms_gateway gw = {.code_prefix = STR("G"),
-                                   .fields = {.from = STR("from"), .text = STR("text")}};
+    const struct sms_gateway gw = {
+        .code_prefix = STR("G"),
+        .fields = {
+            .from = STR("from"), .text = STR("text"), .id = STR("id"), .status = STR("status")}};
     struct arena *a CLEARED_ARENA = arena_new(0);
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
@@ -183,7 +204,7 @@ int main(void)
         cmocka_unit_test(no_code_is_reused_within_48_hours),
         cmocka_unit_test(a_code_depends_on_its_issuer_secret_and_recipient),
         cmocka_unit_test(only_a_clear_reply_counts),
-        cmocka_unit_test(a_space_may_follow_the_prefix),
+        cmocka_unit_test(a_code_may_be_grouped_quoted_or_pasted_with_its_page),
         cmocka_unit_test(a_text_fits_one_sms),
         cmocka_unit_test(numbers_match_however_they_are_written),
         cmocka_unit_test(the_limit_ignores_repeats_and_expires),
