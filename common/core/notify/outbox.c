@@ -1,5 +1,7 @@
 #include "common/core/notify/outbox.h"
 
+#include "common/core/integrations/services/sms_code.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/notify/outbox_queues.h"
 
 #include <assert.h>
@@ -26,6 +28,8 @@ void outbox_clear(struct outbox *o)
     outbox_queues_clear(o);
     heap_clear(&o->timers);
     attempts_clear(&o->attempts);
+    free(o->used_codes);
+    o->used_codes = NULL;
 }
 
 /* ---- messages ---- */
@@ -234,6 +238,22 @@ static bool waits_for_templates(struct outbox *o, struct outbox_message *m, stru
     return true;
 }
 
+/* Delays a page by a millisecond if another page has its reply code. The page keeps its slot. */
+static bool waits_for_reply_code(struct outbox *o, struct outbox_message *m, struct now now)
+{
+    const struct receiver_integration *to = m->attempt.to;
+
+    if (!o->kind->is_page || o->attempts.dry_run ||
+        sms_gateway_of(to->integration, to->config) == NULL)
+        return false;
+    if (o->used_codes == NULL)
+        o->used_codes = xcalloc(1, sizeof(*o->used_codes));
+    if (sms_code_reserve(o->used_codes, m->attempt.about, now.wall_ms))
+        return false;
+    outbox_schedule(o, m, now.mono_ms + 1);
+    return true;
+}
+
 /* A message that became due again while it was in flight waits for the result of that attempt. */
 static void try_to_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
 {
@@ -241,7 +261,8 @@ static void try_to_send(struct outbox *o, struct outbox_message *m, struct now n
         outbox_queue_resume(o, m, now, out);
     else if (m->queue == NULL && !outbox_is_in_flight(m) && outbox_prepare(o, m, now, out) &&
              !waits_for_templates(o, m, now, out) && !outbox_enqueue(o, m, now, out) &&
-             attempt_request_slot(&o->attempts, &m->attempt, now))
+             attempt_request_slot(&o->attempts, &m->attempt, now) &&
+             !waits_for_reply_code(o, m, now))
         outbox_send(o, m, now, out);
 }
 

@@ -133,7 +133,8 @@ struct outbox {
     size_t n; /* The number of messages. */
     struct outbox_queue *queues;
     struct heap queue_timers;
-    size_t queued_n; /* The number of messages in queues. */
+    size_t queued_n;                   /* The number of messages in queues. */
+    struct sms_used_codes *used_codes; /* NULL until a page is sent through an SMS gateway. */
     struct outbox_counts {
         uint64_t sent, accepted, retried, given_up, possible_duplicates;
         uint64_t digests; /* Accepted digests. The other members count each of their messages. */

@@ -89,8 +89,35 @@ bool sms_is_same_message(const struct sms_message *x, const struct sms_message *
     return x->sent_wall_ms == y->sent_wall_ms && str_eq(x->subject, y->subject);
 }
 
-/* Returns NULL if the code names no message, or two messages from the same second. */
-static const struct sms_message *find_message(const struct sms_request *q)
+static bool share_code(const struct sms_message *x, const struct sms_message *y)
+{
+    return sms_code_value(x->subject, x->sent_wall_ms) ==
+           sms_code_value(y->subject, y->sent_wall_ms);
+}
+
+/* Returns the value that names only this message. */
+static uint32_t distinct_value(const struct sms_request *q, const struct sms_message *m)
+{
+    VEC_EACH (&q->messages, const struct sms_message, other) {
+        if (!sms_is_same_message(m, other) && share_code(m, other))
+            return sms_code_spare_value(m->subject, m->sent_wall_ms);
+    }
+    return sms_code_value(m->subject, m->sent_wall_ms);
+}
+
+static bool has_value(const struct sms_request *q, const struct sms_message *m, uint32_t value)
+{
+    return sms_code_value(m->subject, m->sent_wall_ms) == value ||
+           (sms_code_spare_value(m->subject, m->sent_wall_ms) == value &&
+            distinct_value(q, m) == value);
+}
+
+struct match {
+    const struct sms_message *message; /* NULL unless the code names exactly one message. */
+    const struct sms_message *shared;  /* One of the messages, if the code names several. */
+};
+
+static struct match find_message(const struct sms_request *q)
 {
     const struct sms_message *found = NULL;
 
@@ -99,17 +126,17 @@ static const struct sms_message *find_message(const struct sms_request *q)
         uint32_t value;
 
         if (!sms_code_decode(&key, q->callback.reply.digits, &value))
-            return NULL;
+            break;
         VEC_EACH (&q->messages, const struct sms_message, m) {
-            if (m->phone != phone || sms_code_value(m->subject, m->sent_wall_ms) != value)
+            if (m->phone != phone || !has_value(q, m, value))
                 continue;
             if (found == NULL)
                 found = m;
             else if (!sms_is_same_message(found, m))
-                return NULL;
+                return (struct match){.shared = m};
         }
     }
-    return found;
+    return (struct match){.message = found};
 }
 
 static void list_messages(struct sms_request *q)
@@ -133,15 +160,16 @@ static void add_line(const struct sms_request *q, const struct sms_message *m, s
                      struct buf *text)
 {
     const struct sms_code_key key = key_of(q, m->phone);
-    struct str code =
-        sms_code_encode(&key, sms_code_value(m->subject, m->sent_wall_ms), out_arena(q->out));
+    struct str code = sms_code_encode(&key, distinct_value(q, m), out_arena(q->out));
 
     title.n = utf8_truncated_length(title, LISTED_TITLE_MAX);
     buf_add_fmt(text, " " STR_FMT " " STR_FMT ".", STR_ARG(code), STR_ARG(title));
 }
 
-/* An issuer without open codes is silent, because the reply is probably for another issuer. */
-static enum sms_result offer_open_codes(const struct sms_request *q)
+/* If `shared` is set, lists only the messages that were sent with its code.
+ * An issuer without open codes is silent, because the reply is probably for another issuer. */
+static enum sms_result offer_open_codes(const struct sms_request *q,
+                                        const struct sms_message *shared)
 {
     const struct sms_message *listed[LISTED_MAX] = {0};
     struct buf text CLEARED = BUF_EMPTY;
@@ -153,7 +181,7 @@ static enum sms_result offer_open_codes(const struct sms_request *q)
         const struct sms_message *m = &q->messages.v[k];
         struct str title = m->object != last_object ? m->kind->open_title(q, m) : STR_EMPTY;
 
-        if (title.n == 0)
+        if (title.n == 0 || (shared != NULL && !share_code(m, shared)))
             continue;
         last_object = m->object;
         if (is_listed(m, listed, n))
@@ -196,10 +224,11 @@ static enum sms_result reject_code(const struct sms_request *q, struct sms_limit
 static enum sms_result apply_reply(const struct sms_request *q, struct sms_limit *limit)
 {
     const struct sms_coded_reply *reply = &q->callback.reply;
-    const struct sms_message *m = find_message(q);
+    const struct match match = find_message(q);
+    const struct sms_message *m = match.message;
 
-    if (reply->digits.n == 0)
-        return offer_open_codes(q);
+    if (reply->digits.n == 0 || match.shared != NULL)
+        return offer_open_codes(q, match.shared);
     if (reply->verb == SMS_VERB_UNCLEAR)
         return with_response(q, SMS_UNCLEAR,
                              STR("Nothing was acknowledged. Reply with only the code, or with the "
@@ -259,7 +288,7 @@ static enum sms_result handle_report(struct sms_request *q)
     if (q->callback.kind == SMS_CALLBACK_OTHER_STATUS)
         return SMS_IGNORED_REPORT;
     list_messages(q);
-    m = find_message(q);
+    m = find_message(q).message;
     if (m == NULL)
         return SMS_IGNORED_REPORT;
     m->kind->report(q, m, delivered);

@@ -6,8 +6,8 @@
 /* The cipher is a Feistel network on two halves of four digits each. */
 #define HALF 10000
 #define ROUNDS 10
-#define SECONDS 200000
-#define SUBJECTS (HALF * HALF / SECONDS)
+#define VALUES ((uint64_t)HALF * HALF)
+#define SECONDS (VALUES / SMS_CODES_PER_SECOND)
 
 _Static_assert(SECONDS > SMS_CODE_LIFETIME_MS / MS_PER_S, "a code must expire before its reuse");
 
@@ -16,7 +16,24 @@ uint32_t sms_code_value(struct str subject, int64_t sent_wall_ms)
     uint64_t second = (uint64_t)sent_wall_ms / MS_PER_S % SECONDS;
     uint64_t hash = xxh64(subject.p, subject.n, (uint64_t)sent_wall_ms);
 
-    return (uint32_t)(second * SUBJECTS + hash % SUBJECTS);
+    return (uint32_t)(second * SMS_CODES_PER_SECOND + hash % SMS_CODES_PER_SECOND);
+}
+
+uint32_t sms_code_spare_value(struct str subject, int64_t sent_wall_ms)
+{
+    return (uint32_t)(xxh64(subject.p, subject.n, ~(uint64_t)sent_wall_ms) % VALUES);
+}
+
+bool sms_code_reserve(struct sms_used_codes *used, struct str subject, int64_t sent_wall_ms)
+{
+    size_t index = sms_code_value(subject, sent_wall_ms) % SMS_CODES_PER_SECOND;
+
+    if (used->second != sent_wall_ms / MS_PER_S)
+        *used = (struct sms_used_codes){.second = sent_wall_ms / MS_PER_S};
+    if (used->is_used[index])
+        return false;
+    used->is_used[index] = true;
+    return true;
 }
 
 static uint32_t round_function(const struct sms_code_key *key, unsigned round, uint32_t half)

@@ -198,6 +198,23 @@ static void accents_and_fixed_words_give_way_first(void **state UNUSED)
     }
 }
 
+static void reserved_codes_differ_and_the_next_second_has_new_ones(void **state UNUSED)
+{
+    struct sms_used_codes used = {0};
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    uint32_t values[SMS_CODES_PER_SECOND + 1];
+
+    for (int64_t n = 0, ms = START_MS; n <= SMS_CODES_PER_SECOND; n++) {
+        struct str subject = arena_fmt(a, "incident %ld", n);
+
+        while (!sms_code_reserve(&used, subject, ms))
+            assert_true(++ms < START_MS + 2 * MS_PER_S);
+        values[n] = sms_code_value(subject, ms);
+        for (int64_t k = 0; k < n; k++)
+            assert_int_not_equal(values[k], values[n]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +226,7 @@ int main(void)
         cmocka_unit_test(numbers_match_however_they_are_written),
         cmocka_unit_test(the_limit_ignores_repeats_and_expires),
         cmocka_unit_test(accents_and_fixed_words_give_way_first),
+        cmocka_unit_test(reserved_codes_differ_and_the_next_second_has_new_ones),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
