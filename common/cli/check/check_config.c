@@ -218,8 +218,14 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
     bool good, incomplete = false;
 
     if (config_report_parse(report, buf_str(&f->text), true, a, &root) == 0) {
+        struct step_receivers receivers = {0};
+
         federation_load(&l, root, am->config, &c);
         incomplete = am->config == NULL && load_without_alertmanager(&l, root, &c);
+        if (report->errors.n == 0)
+            receivers = (struct step_receivers){&c.receivers,
+                                                am->config != NULL ? &am->config->receivers : NULL};
+        check_step_users(root, receivers, check, a, &report->warnings);
     }
     config_report_sort(report);
     if (incomplete && report->errors.n == 0)

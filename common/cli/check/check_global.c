@@ -530,11 +530,24 @@ static struct str scalar_at(const struct yaml_node *map, const char *key)
     return n != NULL && n->kind == YAML_SCALAR ? n->text : STR_EMPTY;
 }
 
-static void check_roster_name(const struct yaml_node *recipient, struct str site,
-                              const struct check *check, struct error_list *warnings)
+static const struct receiver *find_receiver(struct step_receivers all, struct str name)
+{
+    const struct receiver *r = all.federation != NULL ? receivers_find(all.federation, name) : NULL;
+
+    return r == NULL && all.alertmanager != NULL ? receivers_find(all.alertmanager, name) : r;
+}
+
+/* Several global.yml files can belong to different installations, so the contacts are checked only
+ * if there is one. */
+static void check_roster(const struct yaml_node *recipient, struct str site,
+                         struct step_receivers receivers, const struct check *check,
+                         struct error_list *warnings)
 {
     struct str schedule = scalar_at(recipient, "schedule"),
                user = scalar_at(recipient, "roster_user");
+    const struct roster_recipient to = {site, schedule, user,
+                                        find_receiver(receivers, scalar_at(recipient, "receiver")),
+                                        recipient->line};
     const char *missing_in = NULL;
 
     if (schedule.n == 0 && user.n == 0)
@@ -547,8 +560,13 @@ static void check_roster_name(const struct yaml_node *recipient, struct str site
             continue;
         x = cached_context(&check->contexts->named[i], global, (struct config_load_options){0},
                            check);
-        if (x->errors.n > 0 || site_roster_lists(x->l.c, site, schedule, user))
+        if (x->errors.n > 0)
             return;
+        if (site_roster_lists(x->l.c, site, schedule, user)) {
+            if (check->files.of_kind[CONFIG_OF_GLOBAL] == 1)
+                check_roster_contacts(x->l.c, &to, warnings);
+            return;
+        }
         missing_in = global->path;
     }
     if (missing_in != NULL)
@@ -560,8 +578,8 @@ static void check_roster_name(const struct yaml_node *recipient, struct str site
 
 /* A user whom only some global.yml files lack gets a note, because the files can belong to
  * different installations. */
-static void check_step_users(const struct yaml_node *root, const struct check *check,
-                             struct arena *a, struct error_list *warnings)
+void check_step_users(const struct yaml_node *root, struct step_receivers receivers,
+                      const struct check *check, struct arena *a, struct error_list *warnings)
 {
     const struct yaml_node *steps = yaml_find(yaml_find(root, "standby"), "steps");
 
@@ -572,7 +590,7 @@ static void check_step_users(const struct yaml_node *root, const struct check *c
             const struct yaml_node *user = yaml_find(notify->items[k], "user");
             struct user_search s;
 
-            check_roster_name(notify->items[k], scalar_at(root, "site"), check, warnings);
+            check_roster(notify->items[k], scalar_at(root, "site"), receivers, check, warnings);
             if (user == NULL || user->kind != YAML_SCALAR)
                 continue;
             s = search_user(user->text, check, a);
@@ -609,9 +627,6 @@ void check_user_references(const struct named_file *f, const struct check *check
     struct error_list ignored CLEARED_ERRORS = {0};
     struct yaml_node *root;
 
-    if (f->kind == CONFIG_OF_FEDERATION &&
-        yaml_parse_standard(buf_str(&f->text), a, &root, &ignored) == 0)
-        check_step_users(root, check, a, warnings);
     if (f->kind == CONFIG_OF_WEB && yaml_parse(buf_str(&f->text), a, &root, &ignored) == 0) {
         check_logins(yaml_find(root, "basic_auth_users"), "password", check, a, warnings);
         check_logins(yaml_find(yaml_find(root, "access"), "roles"), "role", check, a, warnings);

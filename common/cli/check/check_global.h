@@ -15,7 +15,17 @@ bool check_scenarios(const struct named_file *f, const struct check *check,
 struct check_contexts *check_contexts_new(const struct file_list *files);
 void check_contexts_free(struct check_contexts *all);
 
-/* Reports each standby step of a federation file, or each login of a web configuration file, that
- * names a user who is unknown at the global tier. Does nothing unless global.yml was given too. */
+/* The receivers that a standby step can name. A list is NULL if its file is missing or has errors.
+ */
+struct step_receivers {
+    const struct receivers *federation, *alertmanager;
+};
+
+/* The next two functions do nothing unless global.yml was given too. */
+
+/* Reports each standby step of a federation file whose people are unknown or cannot be reached. */
+void check_step_users(const struct yaml_node *root, struct step_receivers receivers,
+                      const struct check *check, struct arena *a, struct error_list *warnings);
+/* Reports each login of a web configuration file that is unknown at the global tier. */
 void check_user_references(const struct named_file *f, const struct check *check,
                            struct error_list *warnings);

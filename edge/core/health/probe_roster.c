@@ -1,6 +1,7 @@
 #include "edge/core/health/probe_roster.h"
 
 #include "common/base/vec.h"
+#include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/monitoring/findings.h"
 #include "edge/core/node/node.h"
 #include "edge/core/roster/recipients.h"
@@ -43,6 +44,17 @@ static void check_contacts(const struct roster *r, const struct roster_target *t
                      "Standby step %zu of site %s cannot page %s, because the contact \"%s\" is "
                      "missing.",
                      step, r->site.p, user.p, key.p);
+    for (size_t n = 0; u != NULL && n < t->receiver->n; n++) {
+        const struct receiver_integration *to = &t->receiver->v[n];
+        const char *error = sms_gateway_contact_error(sms_gateway_of(to->integration, to->config),
+                                                      &u->user, f->arena);
+
+        if (error != NULL)
+            findings_add(f, CHECK_STANDBY, CHECK_WARNING, "Correct the user's contact.",
+                         "Standby step %zu of site %s cannot recognize replies from %s, because "
+                         "the phone number %s.",
+                         step, r->site.p, user.p, error);
+    }
 }
 
 /* The findings name the site instead of the edge, so that those of its edges are merged. */

@@ -26,7 +26,7 @@ bool site_roster_lists(const struct global_config *c, struct str site, struct st
     return false;
 }
 
-static bool is_in_layers(const struct schedule *s, struct str user)
+bool roster_schedule_has_user(const struct schedule *s, struct str user)
 {
     for (size_t n = 0; s != NULL && n < s->layers_n; n++) {
         for (size_t k = 0; k < s->layers[n].people_n; k++) {
@@ -40,7 +40,7 @@ static bool is_in_layers(const struct schedule *s, struct str user)
 static bool has_user(const struct global_config *c, const struct roster_entry *e, struct str user)
 {
     VEC_EACH (&e->schedules, const struct str, name) {
-        if (is_in_layers(global_config_find_schedule(c, *name), user))
+        if (roster_schedule_has_user(global_config_find_schedule(c, *name), user))
             return true;
     }
     return str_is_among(user, e->users.v, e->users.n);
@@ -52,6 +52,19 @@ bool roster_needs_contact(const struct global_config *c, struct str user, struct
         const struct roster_entry *e = &c->rosters[n];
 
         if (str_is_among(key, e->contacts.v, e->contacts.n) && has_user(c, e, user))
+            return true;
+    }
+    return false;
+}
+
+bool site_roster_shares(const struct global_config *c, struct str site, struct str user,
+                        struct str key)
+{
+    for (size_t n = 0; n < c->rosters_n; n++) {
+        const struct roster_entry *e = &c->rosters[n];
+
+        if (roster_entry_has_site(e, site) && str_is_among(key, e->contacts.v, e->contacts.n) &&
+            has_user(c, e, user))
             return true;
     }
     return false;

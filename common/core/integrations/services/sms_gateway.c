@@ -112,6 +112,19 @@ struct str sms_gateway_number(const struct sms_gateway *gw, const struct user *u
     return user != NULL ? phone_number(labels_get(user->contacts, gw->contact), a) : STR_EMPTY;
 }
 
+const char *sms_gateway_contact_error(const struct sms_gateway *gw, const struct user *user,
+                                      struct arena *a)
+{
+    struct str number = gw != NULL ? sms_gateway_number(gw, user, a) : STR_EMPTY;
+
+    if (number.n == 0)
+        return NULL;
+    /* A country code also matches without its "+". */
+    if (ascii_is_digit(number.p[0]))
+        number = arena_fmt(a, "+" STR_FMT, STR_ARG(number));
+    return phone_number_error(number, a);
+}
+
 struct str sms_gateway_secret(const struct sms_gateway *gw, const struct secret_files *files)
 {
     const struct integration_env env = {.files = files};

@@ -25,6 +25,10 @@ const struct sms_gateway *sms_gateway_of(const struct integration *in, const voi
 /* Returns the recipient's normalized number, or "" if there is none. `user` may be NULL. */
 struct str sms_gateway_number(const struct sms_gateway *gw, const struct user *user,
                               struct arena *a);
+/* Returns why replies cannot match the user's contact, as phone_number_error does. Returns NULL if
+ * they can, if the user lacks the contact, or if `gw` is NULL. */
+const char *sms_gateway_contact_error(const struct sms_gateway *gw, const struct user *user,
+                                      struct arena *a);
 /* Returns "" if the secret's file is unreadable or too short. */
 struct str sms_gateway_secret(const struct sms_gateway *gw, const struct secret_files *files);
 /* Renders the text, and adds .SMS to the message's data. */
