@@ -111,6 +111,19 @@ bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
     return agrees || commanded || ret_id->n > 0;
 }
 
+bool sms_reply_has_command(struct str text)
+{
+    struct str all = str_trim(text), rest = str_sub(all, 0, str_find_char(all, '\n'));
+
+    while (rest.n > 0) {
+        struct str word = next_word(&rest);
+
+        if (is_one_of(word, commands) || str_eq_nocase(word, STR("snooze")))
+            return true;
+    }
+    return false;
+}
+
 /* ---- snoozes ---- */
 
 /* Parses a duration such as "1h30m", "30min" or "2 hours". If the unit is a separate word, removes

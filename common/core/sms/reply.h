@@ -7,6 +7,9 @@
  * or "4f1c0a9b". Only the first line is read, because a signature may follow. Sets *ret_id to the
  * incident ID in lowercase or to a digest's reply code, or to "" if the text has neither. */
 bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id);
+/* Returns whether the text has a word such as "1", "ack" or "snooze". Unlike "ok thanks", no one
+ * sends these in response to a notice. */
+bool sms_reply_has_command(struct str text);
 /* Returns whether the word is a reply code, which is shorter than any incident ID. */
 bool sms_reply_is_code(struct str word, unsigned *ret);
 

@@ -4,9 +4,11 @@
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/notify/digest.h"
+#include "common/core/sms/reply.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/node/node.h"
@@ -198,13 +200,21 @@ static bool is_delivery_confirmed(const struct global *g, const struct incident 
     return false;
 }
 
-static bool was_acked_by(const struct incident *i, struct str user)
+static bool was_acked_by(const struct incident *i, struct str user, int64_t since_wall_ms)
 {
     VEC_EACH (&i->facts.shared.acks, const struct ack, k) {
-        if (!k->revoked && str_eq_c(user, k->user))
+        if (!k->revoked && k->at_wall_ms >= since_wall_ms && str_eq_c(user, k->user))
             return true;
     }
     return false;
+}
+
+/* Returns whether the user is no longer expected to reply to the incident's last page. */
+static bool is_page_settled(const struct global *g, const struct incident *i, struct str user,
+                            struct last_texts last)
+{
+    return was_acked_by(i, user, last.page_ms) ||
+           (last.page_ms != 0 && last.page_ms < node_now(g).wall_ms - RECENT_TEXT_MS);
 }
 
 static bool is_group_reachable(const struct global *g, const struct stream *of)
@@ -238,7 +248,7 @@ static bool has_unanswered_new_alert(const struct global *g, const struct incide
 }
 
 bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
-                        const struct recipients *c, struct arena *a)
+                        struct str text, const struct recipients *c, struct arena *a)
 {
     struct last_texts own = last_texts_of(g, meant, c, a);
     int64_t page_ms = own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms;
@@ -257,8 +267,10 @@ bool is_reply_ambiguous(const struct global *g, const struct incident *meant, ui
             (i->facts.resolved && i->resolved_wall_ms < resolved_from_ms))
             continue;
         other = last_texts_of(g, i, c, a);
+        if (is_page_settled(g, i, user, other) && sms_reply_has_command(text))
+            continue;
         if (other.notice_ms >= page_ms || other.notice_ms > recent_ms ||
-            (other.page_ms > recent_ms && !was_acked_by(i, user)))
+            (other.page_ms > recent_ms && !was_acked_by(i, user, 0)))
             return true;
     }
     if (own.notice_ms > page_ms && (digest != 0 || !has_unanswered_new_alert(g, meant, c)))
@@ -365,9 +377,31 @@ void choice_clear(struct choice *choice)
     buf_clear(&choice->messages);
 }
 
+/* Returns whether the incident is suppressed, and its last page is old or answered. */
+static bool is_set_aside(const struct global *g, const struct incident *i,
+                         const struct recipients *c, struct arena *a)
+{
+    return incident_suppressed(g, i) && !incident_has_open_request(i) &&
+           is_page_settled(g, i, paged_as(i, c), last_texts_of(g, i, c, a));
+}
+
+static bool has_active_page(const struct global *g, const struct recipients *c, struct arena *a)
+{
+    for (const struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
+        struct str user = paged_as(i, c);
+
+        if (user.n > 0 && incident_awaits_ack(g, i, user) && was_texted(g, i, c, a) &&
+            !is_set_aside(g, i, c, a))
+            return true;
+    }
+    return false;
+}
+
 void find_candidates(struct global *g, const struct recipients *c, struct str id,
                      struct choice *ret, struct arena *a)
 {
+    bool only_active = id.n == 0 && has_active_page(g, c, a);
+
     *ret = (struct choice){.meant.list = BUF_EMPTY,
                            .others.list = BUF_EMPTY,
                            .alone.list = BUF_EMPTY,
@@ -377,6 +411,8 @@ void find_candidates(struct global *g, const struct recipients *c, struct str id
         bool open = incident_awaits_ack(g, i, user), meant;
 
         if ((!open && ret->handled != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
+            continue;
+        if (open && only_active && is_set_aside(g, i, c, a))
             continue;
         meant = id.n > 0 || was_texted(g, i, c, a);
         if (open && meant && id.n == 0)

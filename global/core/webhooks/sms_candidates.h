@@ -67,9 +67,10 @@ const char *site_that_may_text(const struct global *g);
  * incident `meant`. This is the case if a site may be on standby, or if a notice was sent after the
  * page. Until the page's delivery is confirmed, it is also the case if the phone recently received
  * a notice or an unacknowledged page for another incident. The open incidents of `digest`, if it is
- * not 0, do not count as other incidents. */
+ * not 0, do not count as other incidents. If the reply's `text` has a command, neither do
+ * incidents whose last page the user has answered or received over 15 minutes ago. */
 bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
-                        const struct recipients *c, struct arena *a);
+                        struct str text, const struct recipients *c, struct arena *a);
 
 /* Looks for a digest with this reply code that was texted to the phone. Returns 0 if there is none,
  * 1 if it has set *ret_id and the name under which to acknowledge, and 2 if there are several. */

@@ -356,8 +356,10 @@ static void handle_snooze(struct global *g, const struct twilio_request *a,
                        s->id.n > 0
                            ? "Nothing was snoozed because you have no open incident with this ID."
                            : "You have no open incidents to snooze.");
-    else if (open.n == 1 && (s->id.n > 0 || (was_texted(g, open.last, c, arena) &&
-                                             !is_reply_ambiguous(g, open.last, 0, c, arena))))
+    else if (open.n == 1 &&
+             (s->id.n > 0 ||
+              (was_texted(g, open.last, c, arena) &&
+               !is_reply_ambiguous(g, open.last, 0, http_param_get(&a->form, "Body"), c, arena))))
         snooze_incident(g, a, s, open.last, arena_str(arena, paged_as(open.last, c)), out);
     else
         finish_request(g, a, PHONE_UNCLEAR, out,
@@ -498,7 +500,8 @@ static void handle_reply_to_digests(struct global *g, const struct twilio_reques
     struct arena *arena = out_arena(out);
     uint64_t id = choice_only_digest(choice);
 
-    if (id != 0 && !is_reply_ambiguous(g, choice->meant.last, id, c, arena))
+    if (id != 0 &&
+        !is_reply_ambiguous(g, choice->meant.last, id, http_param_get(&a->form, "Body"), c, arena))
         acknowledge_digest(g, a, id, arena_str(arena, paged_as(choice->meant.last, c)), out);
     else
         finish_request(g, a, PHONE_UNCLEAR, out,
@@ -533,7 +536,8 @@ static void handle_ack(struct global *g, const struct twilio_request *a, const s
             "ID:" STR_FMT,
             site, STR_ARG(buf_str(&choice.meant.list)));
     else if (choice.meant.n == 1 && id.n == 0 &&
-             is_reply_ambiguous(g, choice.meant.last, 0, c, arena))
+             is_reply_ambiguous(g, choice.meant.last, 0, http_param_get(&a->form, "Body"), c,
+                                arena))
         finish_request(
             g, a, PHONE_UNCLEAR, out,
             "Nothing was acknowledged because your reply could refer to another message. "

@@ -382,6 +382,62 @@ static void an_older_stop_from_another_node_does_not_undo_a_start(void **state U
     world_clear(&w);
 }
 
+static void pass_minutes(struct world *w, int minutes)
+{
+    for (int n = 0; n < 3 * minutes; n++) {
+        advance_with_duty(w, fra_e1, UUID_A, 20 * MS_PER_S);
+        deliver_all(w);
+    }
+}
+
+static void a_command_ignores_the_resolve_of_an_answered_or_old_page(void **state UNUSED)
+{
+    enum { RECENT, ANSWERED, OLD, CASES };
+
+    for (int n = 0; n < CASES; n++) {
+        struct world w;
+
+        setup(&w, CONFIG("{receiver: sms}"));
+        if (n == ANSWERED)
+            assert_answer(&w, TEXT(&w, ANN, SM("0"), "1"), 200, "Acknowledged: A.");
+        pass_minutes(&w, n == OLD ? 15 : 13);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+        deliver_all(&w);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+        pass_minutes(&w, 1);
+        assert_answer(&w, TEXT(&w, ANN, SM("1"), "ok thanks"), 200, "reply with its ID");
+        assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200,
+                      n == RECENT ? "reply with its ID" : "Acknowledged: B.");
+        world_clear(&w);
+    }
+}
+
+static void a_reply_ignores_the_old_page_of_a_silenced_incident(void **state UNUSED)
+{
+    static const struct {
+        int minutes;
+        bool is_silenced, has_second;
+        const char *response;
+    } cases[] = {{16, true, true, "Acknowledged: B."},
+                 {14, true, true, "reply with its ID"},
+                 {16, false, true, "reply with its ID"},
+                 {16, true, false, "Acknowledged: A."}};
+
+    for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
+        struct world w;
+
+        setup(&w, CONFIG("{receiver: sms}"));
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2,
+                   .suppressed = cases[n].is_silenced ? "silenced" : "");
+        pass_minutes(&w, cases[n].minutes);
+        if (cases[n].has_second)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
+        deliver_all(&w);
+        assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, cases[n].response);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -400,6 +456,8 @@ int main(void)
         cmocka_unit_test(yes_after_stop_only_opts_in),
         cmocka_unit_test(the_response_warns_if_a_site_has_not_received_the_ack),
         cmocka_unit_test(an_older_stop_from_another_node_does_not_undo_a_start),
+        cmocka_unit_test(a_command_ignores_the_resolve_of_an_answered_or_old_page),
+        cmocka_unit_test(a_reply_ignores_the_old_page_of_a_silenced_incident),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
