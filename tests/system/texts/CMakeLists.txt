@@ -1,1 +1,2 @@
 tocsin_pytest(gateway_contacts)
+tocsin_pytest(gateway_texts)
