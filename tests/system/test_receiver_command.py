@@ -1,11 +1,13 @@
 """tocsinctl receivers test: what is shown, what is sent, and what stays a secret."""
 
 import http.server
+import json
 import os
 import queue
 import re
 import subprocess
 import threading
+from urllib.parse import parse_qs
 
 import pytest
 
@@ -121,6 +123,7 @@ standby: {steps: [{notify: [{receiver: sms}]}]}
 """)
     r = ctl("sms", where, f"--federation.config={tmp_path}/federation.yml")
     assert r.returncode == 0 and '{"text":"ReceiverTest"}' in r.stdout, r
+    assert '{"text":"ReplicaLag"}' in ctl("sms", *ALERT, where, f"--federation.config={tmp_path}/federation.yml").stdout
     assert 'receiver "sms" is not defined' in ctl("sms", where).stderr
 
 
@@ -134,3 +137,51 @@ def test_what_cannot_be_tested_is_said(tmp_path):
     assert "specify the file that defines the receiver" in ctl("team").stderr
     assert "am.yml:" in ctl("team", write(tmp_path, "{}")).stderr
     assert ctl("none", write(tmp_path, "{url: 'http://x'}")).returncode == 0
+
+
+ALERT = ("alertname=ReplicaLag", "service=orders", "site=ams1", "severity=page", "instance=db7", "--annotation=description=It is behind")
+
+
+def write_global(folder, address):
+    (folder / "global.yml").write_text(f"""
+receivers:
+  - {{name: hook, webhook_configs: [{{url: "http://{address}/"}}]}}
+  - name: sms
+    twilio_configs:
+      - {{api_url: "http://{address}/", account_sid: AC1, secret: s3cr3t, from: "+14155550100", to: "+14155550101",
+          answer_url: "https://oncall.example.org/api/v1/twilio"}}
+teams: [{{name: root, escalation_policy: all}}, {{name: shop, parent: root, owns: [service=orders], escalation_policy: all}}]
+escalation_policies: [{{name: all, steps: [{{notify: [{{receiver: sms}}]}}]}}]
+""")
+    return f"--global.config={folder}/global.yml"
+
+
+def test_the_preview_is_the_page_for_the_given_alert(tmp_path):
+    where = write_global(tmp_path, "127.0.0.1:9")
+    text = parse_qs(ctl("sms", *ALERT, where).stdout.split()[-1])["Body"][0]
+    assert text.startswith("shop: ReplicaLag (orders) at ams1") and "test" not in text.lower()
+    assert all(part in text for part in ("It is behind", "db7", "critical", "Reply 1"))
+    assert '"generatorURL":"https://g.example.org/1"' in ctl("hook", *ALERT, "--generator-url=https://g.example.org/1", where).stdout
+
+
+def send(service, *args):
+    _, told, answers = service
+    answers.put(200)
+    ctl(*args, *ALERT, "--send")
+    return told.get(timeout=60)[2]
+
+
+def test_a_sent_page_is_marked_and_asks_for_no_reply(service, tmp_path):
+    where = write_global(tmp_path, service[0])
+    text = parse_qs(send(service, "sms", where))["Body"][0]
+    assert text.startswith("shop: TEST: ReplicaLag (orders) at ams1") and "Reply 1" not in text
+    assert json.loads(send(service, "hook", where))["tocsin"]["dedup_key"] == "0" * 32
+
+
+def test_a_sent_test_cannot_resolve_the_real_alert_group(service, tmp_path):
+    where = write(tmp_path, f"{{url: 'http://{service[0]}/'}}")
+    firing, resolved = (json.loads(send(service, "team", where, *more)) for more in ([], ["--resolved"]))
+    assert firing["groupKey"] == resolved["groupKey"] == '{}:{alertname="ReplicaLag", tocsin_test="TEST"}'
+    assert firing["groupLabels"] == {"alertname": "ReplicaLag", "tocsin_test": "TEST"}
+    assert firing["commonAnnotations"] == {"description": "TEST: It is behind"}
+    assert firing["alerts"][0]["fingerprint"] not in ctl("team", *ALERT, where).stdout

@@ -1,151 +1,27 @@
 /* Implements "tocsinctl receivers test", which shows the requests that a receiver would get and
  * optionally sends them. */
-#include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/cli/config/receiver_notice.h"
 #include "common/cli/config/receiver_secret_files.h"
 #include "common/cli/config/receiver_select.h"
 #include "common/cli/config/receiver_send.h"
 #include "common/cli/lib/command_framework.h"
-#include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/config/template_check.h"
 #include "common/core/integrations/secret_redaction.h"
+#include "common/core/integrations/services/twilio.h"
 #include "common/core/schema/http_config.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "common/io/sys/zoneinfo.h"
+#include "global/core/paging/contact_validation.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #define REQUESTS_MAX 10 /* Maximum number of requests in one delivery attempt. */
-
-/* ---- Building the test notification ---- */
-
-/* Returns the base URL for links. An explicit --external.url takes precedence over web_url in the
- * global configuration, which takes precedence over the option's default. */
-static struct str link_base_url(const struct cli_args *a, const struct receiver_selection *s)
-{
-    return s->global != NULL && s->global->web_url.n > 0 && cli_get_given(a, "external.url") == NULL
-               ? s->global->web_url
-               : str_from(cli_get(a, "external.url"));
-}
-
-/* Sets the page's time zone to that of the paged user, or else to the global configuration's time
- * zone. */
-static void set_time_zone(const struct receiver_selection *s, struct notice_page *p,
-                          struct arena *a)
-{
-    struct str zone = s->person != NULL ? s->person->user.time_zone : STR_EMPTY, name = STR_EMPTY;
-
-    if (zone.n == 0 && s->global != NULL)
-        zone = s->global->time_zone;
-    if (zone.n > 0 &&
-        zoneinfo_at(zone, p->opened_wall_ms / MS_PER_S, &p->clock_offset_s, &name, cli_zones()))
-        p->clock = arena_str(a, name);
-}
-
-static struct notice_page *sample_page(struct arena *a, struct str receiver, struct str url)
-{
-    struct notice_page *p = ARENA_NEW(a, struct notice_page);
-    struct str *sites = ARENA_ARRAY(a, struct str, 1);
-
-    sites[0] = STR("test");
-    *p = (struct notice_page){.incident = STR("000000000000000000000000"),
-                              .title = STR("ReceiverTest"),
-                              .url = url,
-                              .opened_wall_ms = clock_wall_ms() - MS_PER_MIN,
-                              .generation = 1,
-                              .affected_sites = sites,
-                              .affected_sites_n = 1,
-                              .team = STR("test"),
-                              .target = receiver,
-                              .reason = STR("step"),
-                              .dedup_key = STR("00000000000000000000000000000000"),
-                              .possible_duplicate = STR_EMPTY,
-                              .severity = STR("info"),
-                              .ack_url = STR_EMPTY};
-    return p;
-}
-
-static int annotations_of(const struct cli_args *a, struct arena *arena, struct labels *ret,
-                          struct err *err)
-{
-    const char *v[CLI_GIVEN_MAX], *next;
-    size_t n = 0, at = 0;
-
-    v[n++] = "summary=Test notification";
-    v[n++] = "description=This is a test sent by the command tocsinctl receivers test. No action "
-             "is needed.";
-    while (n < ARRAY_SIZE(v) && (next = cli_next(a, "annotation", &at)) != NULL)
-        v[n++] = next;
-    return args_labels(v, n, "annotations", MATCHER_FALLBACK, arena, ret, err);
-}
-
-static int labels_of(const struct cli_args *a, struct arena *arena, struct labels *ret,
-                     struct err *err)
-{
-    const char **v = ARENA_ARRAY(arena, const char *, a->args_n + 2);
-    size_t n = 0;
-
-    v[n++] = "alertname=ReceiverTest";
-    v[n++] = "severity=info";
-    for (size_t i = receiver_selection_is_named(a); i < a->args_n; i++)
-        v[n++] = a->args[i];
-    return args_labels(v, n, "labels", MATCHER_FALLBACK, arena, ret, err);
-}
-
-static int make_notice(const struct cli_args *a, const struct receiver_selection *s,
-                       const struct receiver *r, struct arena *arena, struct notice *ret,
-                       struct err *err)
-{
-    struct notice_alert *alert = ARENA_NEW(arena, struct notice_alert);
-    struct label *group = ARENA_NEW(arena, struct label);
-    bool resolved = cli_on(a, "resolved");
-    struct str name;
-
-    if (labels_of(a, arena, &alert->labels, err) < 0 ||
-        annotations_of(a, arena, &alert->annotations, err) < 0)
-        return -EINVAL;
-    alert->starts_wall_ms = clock_wall_ms() - MS_PER_MIN;
-    alert->ends_wall_ms = resolved ? clock_wall_ms() : WALL_ABSENT;
-    alert->resolved = resolved;
-    alert->fp = labels_fingerprint(alert->labels);
-    name = labels_get(alert->labels, STR("alertname"));
-    *group = (struct label){.name = STR("alertname"), .value = name};
-    *ret = (struct notice){.receiver = r->name,
-                           .group_key =
-                               arena_fmt(arena, "{}:{alertname=\"" STR_FMT "\"}", STR_ARG(name)),
-                           .group_labels = {.v = group, .n = 1},
-                           .common_labels = alert->labels,
-                           .common_annotations = alert->annotations,
-                           .alerts = alert,
-                           .alerts_n = 1,
-                           .resolved = resolved,
-                           .external_url = link_base_url(a, s),
-                           .reason = STR("first notification")};
-    if (s->pages) {
-        struct notice_page *page = sample_page(arena, ret->receiver, ret->external_url);
-
-        set_time_zone(s, page, arena);
-        if (resolved) {
-            page->event = NOTICE_RESOLVED;
-            page->reason = ret->reason = str_from(notice_event_name(NOTICE_RESOLVED));
-            page->ended_wall_ms = alert->ends_wall_ms;
-            page->key = page->dedup_key;
-        }
-        ret->page = page;
-    }
-    if (s->person != NULL)
-        ret->user = &s->person->user;
-    return 0;
-}
-
-/* ---- Printing and sending the requests ---- */
 
 static void print_http(const struct http_config *c)
 {
@@ -310,6 +186,20 @@ static void print_template_warnings(const struct receiver_selection *s,
         (void)printf("# %s:%d: %s (warning)\n", s->path, it->line, it->text);
 }
 
+/* A sent test must not ask for the reply "1", which would acknowledge a real incident. */
+static const void *config_for_test(const struct cli_args *a, const struct receiver_integration *to,
+                                   struct arena *arena)
+{
+    struct twilio_config *copy;
+
+    if (!cli_on(a, "send") || !integration_sends_sms(to))
+        return to->config;
+    copy = ARENA_NEW(arena, struct twilio_config);
+    *copy = *(const struct twilio_config *)to->config;
+    copy->answer_url = STR_EMPTY;
+    return copy;
+}
+
 static bool test_integrations(const struct cli_args *a, const struct receiver_selection *s,
                               const struct receiver *r, const struct notice *n, struct arena *arena)
 {
@@ -332,8 +222,10 @@ static bool test_integrations(const struct cli_args *a, const struct receiver_se
     aws_env_read(aws, &only);
     print_template_warnings(s, &only);
     for (size_t i = 0; i < r->n; i++) {
-        struct integration_call call = {
-            .config = r->v[i].config, .notice = n, .env = &env, .arena = arena};
+        struct integration_call call = {.config = config_for_test(a, &r->v[i], arena),
+                                        .notice = n,
+                                        .env = &env,
+                                        .arena = arena};
 
         env.templates = r->v[i].templates != NULL ? r->v[i].templates : s->templates;
         if (n->resolved && !r->v[i].send_resolved)
@@ -354,7 +246,7 @@ static int test_receiver(const struct cli_args *a, const struct receiver_selecti
                          const struct receiver *r, struct err *err)
 {
     struct notice n;
-    int rc = make_notice(a, s, r, cli_arena(), &n, err);
+    int rc = receiver_notice_build(a, s, r, cli_arena(), &n, err);
 
     return rc < 0 ? rc : !test_integrations(a, s, r, &n, cli_arena());
 }
@@ -435,6 +327,7 @@ static const struct cli_option options[] = {
      .value = "NAME=VALUE",
      .help = "Annotation to add to the test alert",
      .repeat = true},
+    {.name = "generator-url", .value = "URL", .help = "URL of the test alert's graph"},
     {.name = "external.url",
      .value = "URL",
      .help = "Base URL for links; if omitted, web_url in --global.config takes precedence",
@@ -449,9 +342,13 @@ static const struct cli_command commands[] = {
         .text = "Builds a notification for one test alert with the given labels, and prints\n"
                 "the request that each of the receiver's integrations would send. Secrets are\n"
                 "shown as <secret>.\n\n"
+                "If you give an alertname, the preview shows the first page for that alert,\n"
+                "with its title, team and severity. The incident ID and the link are\n"
+                "placeholders, and the page has high urgency and no buttons.\n\n"
                 "With --send, the command sends the requests and reports whether each service\n"
                 "accepted them. Some integrations make several requests, and without --send\n"
-                "only the first request is shown.\n\n"
+                "only the first request is shown. A sent notification is marked as a test, and\n"
+                "never has the deduplication key of a real alert or incident.\n\n"
                 "If you use --user without RECEIVER, the command tests all of that user's\n"
                 "contact methods.\n\n"
                 "The exit status is 1 if a template fails, or if a request cannot be built or\n"
