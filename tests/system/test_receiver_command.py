@@ -185,3 +185,17 @@ def test_a_sent_test_cannot_resolve_the_real_alert_group(service, tmp_path):
     assert firing["groupLabels"] == {"alertname": "ReplicaLag", "tocsin_test": "TEST"}
     assert firing["commonAnnotations"] == {"description": "TEST: It is behind"}
     assert firing["alerts"][0]["fingerprint"] not in ctl("team", *ALERT, where).stdout
+
+
+def test_the_printed_default_templates_can_be_edited_and_loaded(tmp_path):
+    def defaults(*args):
+        return subprocess.run([TOCSINCTL, "template", "defaults", *args], capture_output=True, text=True, timeout=60, check=False)
+    everything, phone, unknown = defaults().stdout, defaults("phone.tmpl").stdout, defaults("fax")
+    assert 'define "sms.default.text"' in phone and phone in everything and phone != everything
+    assert unknown.returncode == 1 and "phone.tmpl" in unknown.stderr
+    where = write_global(tmp_path, "127.0.0.1:9")
+    (tmp_path / "own.tmpl").write_text(everything.replace("to acknowledge", "to accept"))
+    with (tmp_path / "global.yml").open("a") as file:
+        file.write("templates: [own.tmpl]\n")
+    r = ctl("sms", *ALERT, where)
+    assert r.returncode == 0 and "Reply+1+to+accept" in r.stdout, r

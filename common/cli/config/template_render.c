@@ -1,10 +1,11 @@
 /* Implements "tocsinctl template render", which renders a template with Alertmanager's notification
- * data. */
+ * data, and "template defaults". */
 #include "common/cli/config/template_data.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/template/data.h"
+#include "common/core/template/defaults/defaults.h"
 #include "common/core/template/template.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/template_files.h"
@@ -97,6 +98,23 @@ static int run(const struct cli_args *a)
     return rc < 0 ? cli_fail("%s", err.text) : 0;
 }
 
+static int print_defaults(const struct cli_args *a)
+{
+    struct buf names CLEARED = BUF_EMPTY;
+    bool found = false;
+
+    for (const struct default_template_file *f = default_template_files; f->name != NULL; f++) {
+        buf_add_fmt(&names, "%s%s", names.n > 0 ? ", " : "", f->name);
+        if (a->args_n > 0 && strcmp(a->args[0], f->name) != 0)
+            continue;
+        (void)printf("%s{{/* File: %s */}}\n%s", found ? "\n" : "", f->name, f->text);
+        found = true;
+    }
+    return found
+               ? 0
+               : cli_fail("unknown template file \"%s\"; expected one of %s", a->args[0], names.p);
+}
+
 static const struct cli_option options[] = {
     {.name = "template.glob",
      .value = "PATTERN",
@@ -127,6 +145,18 @@ static const struct cli_command commands[] = {
                 "      --template.text '{{ template \"slack.default.title\" . }}'",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .run = run,
+    },
+    {
+        .name = "template defaults",
+        .args = "[NAME]",
+        .summary = "Print the default templates",
+        .text = "Prints all built-in template files, or only the file NAME. To change a default,\n"
+                "copy its definition to one of your template files and edit it there. Names\n"
+                "that start with __tocsin are internal, and can change in a new version.\n\n"
+                "The HTML email about an alert group is generated, and is not printed.\n\n"
+                "Example:\n"
+                "  tocsinctl template defaults phone.tmpl",
+        .run = print_defaults,
     },
 };
 
