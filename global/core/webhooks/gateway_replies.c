@@ -6,8 +6,8 @@
 #include "common/core/sms/inbox.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/digest_members.h"
-#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
@@ -84,7 +84,7 @@ static struct str open_incident_title(const struct sms_request *q, const struct 
         return STR_EMPTY;
     if (answer_scope(q->engine, i, reference_to(m)).outdated != NULL)
         return STR_EMPTY;
-    return incident_full_title(i, out_arena(q->out));
+    return incident_shown_title(i, out_arena(q->out));
 }
 
 static struct str open_digest_title(const struct sms_request *q, const struct sms_message *m)

@@ -6,7 +6,7 @@
 #include "common/core/notify/digest.h"
 #include "common/core/sms/reply.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/grouping.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/timeline_mirror.h"
@@ -283,7 +283,7 @@ void add_candidate(struct candidates *c, struct incident *i, struct arena *a)
     c->last = i;
     if (++c->n <= CHOICE_MAX)
         buf_add_fmt(&c->list, "\n%.*s " STR_FMT, ID_DIGITS_SHOWN, i->id,
-                    STR_ARG(incident_full_title(i, a)));
+                    STR_ARG(incident_shown_title(i, a)));
 }
 
 /* ---- digests ---- */

@@ -13,9 +13,9 @@
 #include "common/core/sms/reply.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/digest_members.h"
-#include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/acknowledge.h"
@@ -131,7 +131,7 @@ static PRINTF_LIKE(5, 6) void finish_request(struct global *g, const struct twil
 
 static const char *title_of(const struct incident *i, struct out *out)
 {
-    return incident_full_title(i, out_arena(out)).p;
+    return incident_shown_title(i, out_arena(out)).p;
 }
 
 static void reply_call_outcome(struct global *g, uint64_t request_id, const struct incident *i,
