@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
 #include "common/base/text/time_text.h"
+#include "common/core/model/notice_topic.h"
 #include "common/core/model/user_copy.h"
 
 #define COMPONENT "retest"
@@ -26,6 +27,7 @@ static void add_message(struct outbox *o, const struct retest *t, uint64_t reque
     m->outbox = o;
     m->test = *t;
     m->arena = arena_new(256);
+    m->test.web_url = arena_str(m->arena, t->web_url);
     m->test.user = user_copy(m->arena, t->user);
     m->test.entry.p = memcpy(m->entry, t->entry.p, t->entry.n);
     m->request_id = request_id;
@@ -57,7 +59,8 @@ static const struct notice *build(void *engine UNUSED, struct outbox_message *ou
                                    .annotations = {&summary, 1},
                                    .starts_wall_ms = m->began_wall_ms,
                                    .ends_wall_ms = m->request_id == 0 ? now.wall_ms : WALL_ABSENT,
-                                   .resolved = m->request_id == 0};
+                                   .resolved = m->request_id == 0,
+                                   .generator_url = m->test.web_url};
     alert->fp = labels_fingerprint(alert->labels);
     *n = (struct notice){.receiver = m->test.receiver->name,
                          .user = m->test.user,
@@ -69,7 +72,7 @@ static const struct notice *build(void *engine UNUSED, struct outbox_message *ou
                          .alerts_n = 1,
                          .resolved = alert->resolved,
                          .external_url = m->test.external_url,
-                         .reason = STR("test")};
+                         .reason = notice_topic_reason(NOTICE_TEST)};
     return n;
 }
 

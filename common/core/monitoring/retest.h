@@ -18,6 +18,7 @@ struct retest {
     const struct receiver *receiver; /* NULL if the configuration has none for the entry. */
     const struct user *user;         /* NULL for a shared receiver. */
     struct str external_url;         /* It must stay valid as long as the outbox. */
+    struct str web_url;              /* If "", the message links to the external URL. */
 };
 
 /* Returns the entry that the body of the request names, or "". */

@@ -4,6 +4,7 @@
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/integrations/services/twilio.h"
+#include "common/core/model/notice_topic.h"
 #include "edge/core/drill/drill_internal.h"
 
 #define COMPONENT "standby"
@@ -75,6 +76,7 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
 {
     static const struct label names[] = {{STR_INIT("alertname"), STR_INIT("TocsinDrill")},
                                          {STR_INIT("severity"), STR_INIT("critical")}};
+    const struct federation_config *f = edge_config(e)->federation;
     const struct drill_page *p = page_of(m);
     struct arena *a = m->call.arena;
     struct label *summary = ARENA_NEW(a, struct label);
@@ -82,11 +84,13 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
     struct notice *n = ARENA_NEW(a, struct notice);
 
     *summary = (struct label){STR("summary"), p->summary};
-    *alert = (struct notice_alert){.labels = {names, ARRAY_SIZE(names)},
-                                   .annotations = {summary, 1},
-                                   .starts_wall_ms = p->sent_wall_ms,
-                                   .ends_wall_ms = p->is_resolve ? now.wall_ms : WALL_ABSENT,
-                                   .resolved = p->is_resolve};
+    *alert =
+        (struct notice_alert){.labels = {names, ARRAY_SIZE(names)},
+                              .annotations = {summary, 1},
+                              .starts_wall_ms = p->sent_wall_ms,
+                              .ends_wall_ms = p->is_resolve ? now.wall_ms : WALL_ABSENT,
+                              .resolved = p->is_resolve,
+                              .generator_url = f != NULL ? arena_str(a, f->web_url) : STR_EMPTY};
     alert->fp = labels_fingerprint(alert->labels);
     *n = (struct notice){
         .receiver = p->to.receiver->name,
@@ -99,7 +103,7 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
         .alerts_n = 1,
         .resolved = p->is_resolve,
         .external_url = edge_options(e)->external_url,
-        .reason = STR("test"),
+        .reason = notice_topic_reason(NOTICE_TEST),
         .reply = {.subject = STR(DRILL_SUBJECT), .sent_wall_ms = p->sent_wall_ms}};
     return n;
 }

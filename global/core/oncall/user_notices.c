@@ -127,16 +127,30 @@ static struct str about_label(const struct user_notice_content *t)
 {
     if (t->about_label != NULL)
         return str_from(t->about_label);
-    return strcmp(t->reason, USER_NOTICE_SILENCE) == 0 ? STR("silence") : STR("override");
+    return t->reason == USER_NOTICE_SILENCE ? STR("silence") : STR("override");
+}
+
+static struct str web_url(const struct global *g)
+{
+    struct str shared = node_config(g)->web_url;
+
+    return shared.n > 0 ? shared : str_from(node_context(g)->external_url);
 }
 
 struct str user_notice_schedule_url(const struct global *g, struct str schedule, struct arena *a)
 {
-    struct str base = node_config(g)->web_url;
-
-    return arena_fmt(a, STR_FMT "/#/schedules%s" STR_FMT,
-                     STR_ARG(base.n > 0 ? base : str_from(node_context(g)->external_url)),
+    return arena_fmt(a, STR_FMT "/#/schedules%s" STR_FMT, STR_ARG(web_url(g)),
                      schedule.n > 0 ? "/" : "", STR_ARG(schedule));
+}
+
+static struct str view_url(const struct global *g, const struct user_notice_content *t,
+                           struct arena *a)
+{
+    if (t->reason == USER_NOTICE_ON_CALL)
+        return user_notice_schedule_url(g, t->schedule, a);
+    if (t->reason == USER_NOTICE_SILENCE)
+        return arena_fmt(a, STR_FMT "/#/silences", STR_ARG(web_url(g)));
+    return arena_str(a, t->url.n > 0 ? t->url : web_url(g));
 }
 
 static const struct notice *build_notice(const struct global *g,
@@ -151,25 +165,25 @@ static const struct notice *build_notice(const struct global *g,
                     (struct label){STR("summary"), arena_str(a, t->summary)});
     struct notice_alert *alert = ARENA_NEW(a, struct notice_alert);
     struct notice *n = ARENA_NEW(a, struct notice);
+    struct str reason = notice_topic_reason(t->reason);
 
     *alert = (struct notice_alert){.labels = labels,
                                    .annotations = annotations,
                                    .starts_wall_ms = node_now(g).wall_ms,
                                    .ends_wall_ms = WALL_ABSENT,
-                                   .generator_url = arena_str(a, t->url),
+                                   .generator_url = view_url(g, t, a),
                                    .fp = labels_fingerprint(labels)};
-    if (strcmp(t->reason, USER_NOTICE_ON_CALL) == 0)
-        alert->generator_url = user_notice_schedule_url(g, t->schedule, a);
     *n = (struct notice){.receiver = to->name,
                          .user = p != NULL ? &p->user : NULL,
-                         .group_key = arena_fmt(a, "%s/" STR_FMT, t->reason, STR_ARG(t->about)),
+                         .group_key =
+                             arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(reason), STR_ARG(t->about)),
                          .group_labels = {labels.v, 1},
                          .common_labels = labels,
                          .common_annotations = annotations,
                          .alerts = alert,
                          .alerts_n = 1,
                          .external_url = str_from(node_context(g)->external_url),
-                         .reason = str_from(t->reason)};
+                         .reason = reason};
     return n;
 }
 
@@ -183,7 +197,7 @@ static void add(struct global *g, const struct user_notice_content *t, const str
                   : to->name;
 
     /* The status check must not attribute the result to the address that receives pages. */
-    if (t->config != NULL && strcmp(t->reason, USER_NOTICE_EDIT) == 0)
+    if (t->config != NULL && t->reason == USER_NOTICE_EDIT)
         target = arena_fmt(a, STR_FMT " (old address)", STR_ARG(target));
     r->arena = a;
     r->tracker = t->tracker;

@@ -9,18 +9,12 @@
  * reminder. If that node fails first, the reminder is lost, but every node still logs the event. */
 #pragma once
 
+#include "common/core/model/notice_topic.h"
 #include "common/core/notify/outbox.h"
 
 /* Limit on pending notices. Further notices are logged and dropped. */
 #define USER_NOTICES_MAX 1000
 #define USER_NOTICE_RETRY_MS MS_PER_H
-
-/* The reasons for a notice, which templates see as the notification's reason. */
-#define USER_NOTICE_SILENCE "silence"
-#define USER_NOTICE_EDIT "edit"
-#define USER_NOTICE_ON_CALL "on call"
-#define USER_NOTICE_NO_ANSWER "no answer"
-#define USER_NOTICE_STANDBY "standby acknowledgement"
 
 struct arena;
 struct global;
@@ -42,12 +36,12 @@ struct user_notice_content {
     struct str about;
     /* Name of the label that holds `about`, or NULL for "silence" or "override". */
     const char *about_label;
-    const char *reason;        /* One of the reasons above. */
+    enum notice_topic reason;
     struct str title, summary; /* Sent as the `alertname` label and the `summary` annotation. */
     struct str comment;        /* A user's comment, or "" if there is none. */
     /* For USER_NOTICE_ON_CALL, the schedule to link to, or "" to link to all schedules. */
     struct str schedule;
-    struct str url; /* For the other reasons, the view to link to, or "". */
+    struct str url; /* For the other reasons, the view to link to, or "" for the start view. */
     bool is_urgent; /* The user is waiting, so their first high-urgency rule is preferred. */
     const struct user_notice_tracker *tracker; /* May be NULL. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */

@@ -12,7 +12,8 @@ void retest_post(struct global *g, const struct engine_request *r, struct out *o
     struct retest t = {.outages = {outboxes_outages(g)},
                        .config = node_config(g),
                        .entry = retest_entry(r, out_arena(out)),
-                       .external_url = str_from(node_context(g)->external_url)};
+                       .external_url = str_from(node_context(g)->external_url),
+                       .web_url = node_config(g)->web_url};
 
     t.receiver = target_receiver(node_config(g), entry_recipient(t.entry), &p);
     t.user = p != NULL ? &p->user : NULL;

@@ -10,6 +10,7 @@
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/model/ack_link_key.h"
+#include "common/core/model/notice_topic.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/node/node.h"
@@ -245,7 +246,10 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
                                    .annotations = {summary, 1},
                                    .starts_wall_ms = m->began_wall_ms,
                                    .ends_wall_ms = m->test == NULL ? now.wall_ms : WALL_ABSENT,
-                                   .resolved = m->test == NULL};
+                                   .resolved = m->test == NULL,
+                                   .generator_url = m->test != NULL && !m->test->is_for_new_contact
+                                                        ? link_of(g, m, a)
+                                                        : arena_str(a, link_base(g))};
     alert->fp = labels_fingerprint(alert->labels);
     *n = (struct notice){.receiver = m->receiver->name,
                          .user = &m->person->user,
@@ -259,7 +263,7 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
                          .alerts_n = 1,
                          .resolved = alert->resolved,
                          .external_url = str_from(node_context(g)->external_url),
-                         .reason = STR("test")};
+                         .reason = notice_topic_reason(NOTICE_TEST)};
     /* A reply cannot confirm a new contact, because its number is still unknown. */
     if (m->test != NULL && m->test->is_for_new_contact)
         n->reply.response = summary->value;
