@@ -19,6 +19,9 @@ from cluster import Cluster, free_port_base, wait_for
 SITES = {"ams1": ["e1"], "fra1": ["e1"]}
 COMMENT = "I see to it, *please* sleep on"
 HOSTILE = "97 % of <b>/data</b> & \"more\" [free](http://evil.example/) <!channel> `x` @here"
+DESCRIPTION = "Writes will fail within the hour."
+RUNBOOK = "https://wiki.example.org/disk-full"
+GRAPH = "https://prometheus.example.org/graph?g0.expr=free"
 ALERTMANAGER_YML = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
 FEDERATION = """\
 duty: {lease: 10s, heartbeat: 1s}
@@ -59,7 +62,7 @@ def read_mail(body: bytes) -> Said:
     plain, marked = message.get_body(("plain",)), message.get_body(("html",))
     assert plain is not None and marked is not None, "a mail has both parts"
     links = Linked(marked.get_content()).links
-    assert len(links) == 1, f"one link, and not {links}"
+    assert links[1:] in ([], [RUNBOOK, GRAPH]), f"unexpected links: {links}"
     return Said(message["Subject"], plain.get_content(), links[0], marked.get_content())
 
 
@@ -165,7 +168,8 @@ class Story:
     def post(self, site: str, name: str, summary: str, n: int = 1, **more: str) -> None:
         """So many alerts of that site, or their end."""
         labels = {"alertname": name, "severity": "critical", "team": "storage"}
-        alerts = [{"labels": {**labels, "instance": f"db{i + 1}"}, "annotations": {"summary": summary}, **more} for i in range(n)]
+        context = {"annotations": {"summary": summary, "description": DESCRIPTION, "runbook_url": RUNBOOK}, "generatorURL": GRAPH}
+        alerts = [{"labels": {**labels, "instance": f"db{i + 1}"}, **context, **more} for i in range(n)]
         assert self.cluster.post_alerts(site, "e1", alerts) == 200
 
     def heard(self, who: str, kind: str, name: str) -> list[Said]:

@@ -1,5 +1,5 @@
 """What people read when they are paged: at every kind of receiver the first 80 characters say whose it is, what is wrong and where; there
-is one link; and what alerts say stays text."""
+are links to the incident, the runbook and the graph; and what alerts say stays text."""
 from __future__ import annotations
 
 import os
@@ -8,7 +8,7 @@ from pathlib import Path
 
 import page_story
 from cluster import USER
-from page_story import HOSTILE, Said
+from page_story import DESCRIPTION, GRAPH, HOSTILE, RUNBOOK, Said
 
 LOCK_SCREEN = 80
 KINDS = ["discord", "email", "jira", "mattermost", "msteams", "msteamsv2", "opsgenie", "pagerduty", "pushover", "rocketchat", "slack",
@@ -28,6 +28,12 @@ def check_head(kind: str, said: Said, *words: str) -> None:
     assert all(w in head for w in words), f"{kind}: {head!r} lacks one of {words}"
 
 
+def check_context(kind: str, said: Said) -> None:
+    text = said.raw if kind == "telegram" else said.text
+    for part in (DESCRIPTION, RUNBOOK, GRAPH):
+        assert kind == "pagerduty" or (part in text) == (kind not in ("sns", "twilio")), (kind, part, text)
+
+
 def raw_text(said: Said) -> str:
     return said.raw if isinstance(said.raw, str) else said.raw.get("text") or said.raw.get("description") or said.raw["markdown"]
 
@@ -40,6 +46,7 @@ def test_every_service_says_whose_what_and_where(tmp_path: Path) -> None:
         story.post("fra1", "Crowd", "x" * 900, 50)
         for kind, said in story.until_heard("first", "DiskFull", "^storage: ", KINDS).items():
             check_head(kind, said, "storage", "DiskFull", "fra1")
+            check_context(kind, said)
             assert f"/#/incidents/{story.incident('DiskFull')}" in said.url + said.text, (kind, said)
             assert "critical" in said.text and re.search(r"Started:? \d|since\W", said.text), (kind, said)
             assert kind not in ESCAPED or ESCAPED[kind] in raw_text(said), (kind, said.raw)
@@ -59,6 +66,7 @@ def test_every_service_says_whose_what_and_where(tmp_path: Path) -> None:
         story.post("fra1", "NetDown", "No way out")
         for kind, said in story.until_heard("edge", "NetDown", "^storage: ", KINDS).items():
             check_head(kind, said, "storage", "NetDown", "fra1")
+            check_context(kind, said)
             assert kind == "pagerduty" or "cannot reach a global node" in said.text, (kind, said.text)
             assert "/#/incidents/" in said.url + said.text, (kind, said)
     finally:

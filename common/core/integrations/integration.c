@@ -83,7 +83,9 @@ static int build_part(const struct integration *in, struct integration_call *c, 
     if (p.alerts_n < c->whole->alerts_n || p.text_max > 0)
         c->notice = notice_abridged(c->whole, p.alerts_n, p.text_max, c->arena);
     c->text_max = p.text_max;
-    c->truncated = p.text_max > 0;
+    c->truncated = p.text_max > 0 || c->brevity.text_bytes_max > 0;
+    c->brevity.used = (struct brevity_usage){0};
+    c->brevity.omits[EXTRA_RUNBOOK] |= p.text_max > 0; /* The annotation may be truncated. */
     c->ignored_error = STR_EMPTY;
     c->counted = false;
     r = in->build(c, ret, err);
@@ -151,6 +153,8 @@ static int build_largest(const struct integration *in, struct integration_call *
     int r;
 
     while ((r = build_part(in, c, p, ret, err)) == -E2BIG) {
+        if (brevity_increase(&c->brevity))
+            continue;
         too_many = p.alerts_n;
         if (listed && c->list_never_shrinks) {
             listed = false;
@@ -230,6 +234,7 @@ static int build_notice(const struct integration *in, struct integration_call *c
     c->whole = c->notice;
     c->oversized_list_bytes = 0;
     c->list_never_shrinks = false;
+    c->brevity = (struct message_brevity){0};
     r = build_largest(in, c, p, ret, err);
     if (c->template_error.n > 0)
         r = build_with_fallbacks(in, c, p, r, ret, err);
@@ -374,7 +379,7 @@ static bool build_smaller_request(const struct integration *in, struct integrati
     size_t rejected_bytes = c->body_bytes;
     struct err err = {0};
 
-    while (make_smaller(&p)) {
+    while (brevity_increase(&c->brevity) || make_smaller(&p)) {
         c->flow = NULL;
         if (build_part(in, c, p, next, &err) == 0 && c->body_bytes < rejected_bytes)
             return true;

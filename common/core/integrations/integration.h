@@ -13,6 +13,7 @@
 #include "common/core/integrations/secret_file_table.h"
 #include "common/core/model/notice.h"
 #include "common/core/schema/am_global_section.h"
+#include "common/core/template/brevity.h"
 #include "common/core/template/template.h"
 
 /* A value that one configured integration caches between notifications, such as an access token. It
@@ -102,7 +103,8 @@ struct integration_call {
     /* True if a template called .AlertsBeyond and so reports the number of omitted alerts
      * itself. */
     bool counted;
-    size_t body_bytes; /* Body size of the most recent request. */
+    struct message_brevity brevity; /* How much of tocsin's default text the message has. */
+    size_t body_bytes;              /* Body size of the most recent request. */
     /* Size in bytes of the last alert list that was too long, or 0 if none was. */
     size_t oversized_list_bytes;
     /* True if the oversized text does not shrink with fewer alerts. It is then rendered from all

@@ -34,6 +34,7 @@ static int execute(const struct message *m, enum template_mode mode, struct tv d
         .zones = e->zones,
         .route_labels = data_kv(m->call->arena, e->route_labels),
         .counted = &m->call->counted,
+        .brevity = &m->call->brevity,
         .work = e->template_work,
     };
     int r;

@@ -46,6 +46,11 @@ size_t page_fields(const struct notice *n, struct page_field *ret)
     return found;
 }
 
+bool rendered_own_text(const struct integration_call *c, struct str text, const char *default_text)
+{
+    return c->brevity.used.text_bytes > 0 && str_eq_c(text, default_text);
+}
+
 struct str page_text(const struct message *m, struct str text, const char *default_text,
                      const char *page_default)
 {

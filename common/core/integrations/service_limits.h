@@ -6,7 +6,8 @@
  * the same for all services, and is implemented in integration.c:
  *   too large   The message is rebuilt with fewer alerts, and then with shorter strings. If the
  *               service rejects it as too large (413 or a matching rule), the smaller message is
- *               sent immediately, within the same attempt.
+ *               sent immediately, within the same attempt. tocsin's default texts are first
+ *               shortened as described in template/brevity.h.
  *   temporary   The request is retried, but not before the time that the service asks for.
  *   permanent   The request is not retried.
  *

@@ -141,6 +141,8 @@ bool service_needs_fewer_alerts(struct integration_call *c, struct str text)
 {
     bool listed = !c->list_never_shrinks;
 
+    if (brevity_can_increase(&c->brevity))
+        return true;
     if (c->notice->alerts_n == 1 && c->oversized_list_bytes > 0)
         c->list_never_shrinks = text.n + LENGTH_TOLERANCE_BYTES >= c->oversized_list_bytes;
     c->oversized_list_bytes = text.n;

@@ -19,7 +19,7 @@ int method_string(struct tv_call *c); /* Implements the String method of every t
 
 /* The function tables, each defined in the file of the same name and terminated by an entry without
  * a name. */
-extern const struct tv_func funcs_builtin[], funcs_alertmanager[];
+extern const struct tv_func funcs_builtin[], funcs_alertmanager[], funcs_messages[];
 
 /* The method tables that the type descriptions in value.c refer to. */
 extern const struct tv_func methods_time[], methods_duration[], methods_named_int[], methods_kv[],

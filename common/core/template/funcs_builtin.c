@@ -378,5 +378,7 @@ const struct tv_func *funcs_find(struct str name)
 {
     const struct tv_func *f = find_in(funcs_builtin, name);
 
-    return f != NULL ? f : find_in(funcs_alertmanager, name);
+    if (f == NULL)
+        f = find_in(funcs_alertmanager, name);
+    return f != NULL ? f : find_in(funcs_messages, name);
 }

@@ -13,6 +13,7 @@
 #include "common/base/now.h"
 #include "common/core/template/value.h"
 
+struct message_brevity;
 struct template_set;
 struct template;
 
@@ -44,6 +45,7 @@ struct template_env {
     /* If not NULL, set to true when the template calls .AlertsBeyond, which means that it reports
      * omitted alerts itself. */
     bool *counted;
+    struct message_brevity *brevity; /* If NULL, the default templates render complete messages. */
     /* Allows comparing integers with floats, which Go rejects. JSON has only one number type. */
     bool mixed_numbers;
     /* If not NULL, the number of steps is added to it. Scanned and produced bytes and compiled

@@ -2,6 +2,7 @@
 #include "common/core/integrations/page_details.h"
 
 #include "common/base/utf8.h"
+#include "common/core/model/notice_topic.h"
 
 #include <errno.h>
 
@@ -53,6 +54,15 @@ struct config_list chat_render_fields(struct message *m, struct config_list fiel
     return (struct config_list){.v = v, .n = fields.n};
 }
 
+/* Wraps a template so that its output is escaped. On standby, the severity is any label value. */
+static struct str escaped(const struct integration_call *c, const char *template)
+{
+    return arena_fmt(c->arena,
+                     "{{ define `field` }}%s{{ end }}"
+                     "{{ __tocsin_include `field` . | __tocsin_escape `%s` }}",
+                     template, c->integration->name);
+}
+
 struct config_list chat_page_fields(const struct message *m, struct config_list configured,
                                     struct str text, const char *default_text)
 {
@@ -69,7 +79,7 @@ struct config_list chat_page_fields(const struct message *m, struct config_list 
     for (size_t i = 0; i < n; i++) {
         if (incident_fields[i].brief)
             v[kept++] = (struct chat_field){str_from(incident_fields[i].title),
-                                            str_from(incident_fields[i].value), CONFIG_YES};
+                                            escaped(m->call, incident_fields[i].value), CONFIG_YES};
     }
     return (struct config_list){.v = v, .n = kept};
 }
@@ -112,6 +122,8 @@ int chat_webhook_url(const struct integration_call *c, struct str url, struct st
 
 enum chat_state chat_state(const struct notice *n)
 {
+    if (n->page == NULL && notice_reason_is_topic(n->reason))
+        return CHAT_NEUTRAL;
     if (n->page != NULL && n->page->event != NOTICE_PAGE && n->page->event != NOTICE_RESOLVED)
         return CHAT_HANDLED;
     return n->resolved ? CHAT_RESOLVED : CHAT_FIRING;

@@ -47,7 +47,7 @@ MUST_CHECK int chat_webhook_url(const struct integration_call *c, struct str url
                                 struct str *ret, struct err *err);
 
 /* The state that determines the color of a message. */
-enum chat_state { CHAT_FIRING, CHAT_HANDLED, CHAT_RESOLVED };
+enum chat_state { CHAT_FIRING, CHAT_HANDLED, CHAT_RESOLVED, CHAT_NEUTRAL };
 enum chat_state chat_state(const struct notice *n);
 
 /* Describes a POST to an incoming webhook. `put` writes the body from `config`, whose templates

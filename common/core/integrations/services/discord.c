@@ -43,8 +43,10 @@ static bool is_valid_username(struct str name)
 
 static void put_message(struct json_writer *w, const void *config, enum chat_state state)
 {
-    static const int colors[] = {
-        [CHAT_FIRING] = 0x992D22, [CHAT_HANDLED] = 0xE0A100, [CHAT_RESOLVED] = 0x2ECC71};
+    static const int colors[] = {[CHAT_FIRING] = 0x992D22,
+                                 [CHAT_HANDLED] = 0xE0A100,
+                                 [CHAT_RESOLVED] = 0x2ECC71,
+                                 [CHAT_NEUTRAL] = 0x808080};
     const struct discord_config *c = config;
 
     json_open_object(w);

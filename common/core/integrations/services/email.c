@@ -236,7 +236,7 @@ static int add_body(struct message *m, const struct email_config *c, const char 
                     struct buf *b, struct err *err)
 {
     /* Pages get a plain text part by default, for smartwatches and lock screen previews. */
-    struct str template = page_text(m, c->text, "", TEMPLATE_CALL("__tocsin_text_link")),
+    struct str template = page_text(m, c->text, "", TEMPLATE_CALL("__tocsin_mail_text")),
                text = message_text(m, template), html;
 
     if (message_check(m, err) < 0)

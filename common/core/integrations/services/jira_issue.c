@@ -4,6 +4,7 @@
 #include "common/base/json/json_compact.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
+#include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/jira_settings.h"
 #include "common/core/template/truncate.h"
 
@@ -118,6 +119,9 @@ static int add_description(struct message *m, const struct jira_config *c, struc
         return 0;
     }
     r = render(m, c->description.template, "description", &text, err);
+    if (r == 0 && rendered_own_text(m->call, c->description.template,
+                                    TEMPLATE_CALL("jira.default.description")))
+        r = render(m, STR(TEMPLATE_CALL("__tocsin_jira_document")), "description", &text, err);
     text = unicode_trim(text);
     if (r == 0)
         r = check_document(m, text, err);

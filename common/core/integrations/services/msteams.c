@@ -23,8 +23,10 @@ static const struct config_field fields[] = {
 
 static void put_card(struct json_writer *w, const void *config, enum chat_state state)
 {
-    static const char *const colors[] = {
-        [CHAT_FIRING] = "8C1A1A", [CHAT_HANDLED] = "E0A100", [CHAT_RESOLVED] = "2DC72D"};
+    static const char *const colors[] = {[CHAT_FIRING] = "8C1A1A",
+                                         [CHAT_HANDLED] = "E0A100",
+                                         [CHAT_RESOLVED] = "2DC72D",
+                                         [CHAT_NEUTRAL] = "808080"};
     const struct msteams_config *c = config;
 
     JSON_OBJECT(w, KV("@context", STR("http://schema.org/extensions")),

@@ -41,8 +41,10 @@ static int complete(void *config, const struct am_global *g, struct arena *a,
 
 static void put_title(struct json_writer *w, struct str title, enum chat_state state)
 {
-    static const char *const colors[] = {
-        [CHAT_FIRING] = "Attention", [CHAT_HANDLED] = "Warning", [CHAT_RESOLVED] = "Good"};
+    static const char *const colors[] = {[CHAT_FIRING] = "Attention",
+                                         [CHAT_HANDLED] = "Warning",
+                                         [CHAT_RESOLVED] = "Good",
+                                         [CHAT_NEUTRAL] = "Default"};
 
     JSON_OBJECT(w, KV("type", STR("TextBlock")), KV("text", title), KV("weight", STR("Bolder")),
                 KV("size", STR("Medium")), kv_bool("wrap", true), KV("style", STR("heading")),

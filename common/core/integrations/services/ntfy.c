@@ -86,7 +86,9 @@ static int64_t priority_of(const struct integration_call *call)
 
     if (p != NULL && p->event == NOTICE_REOPENED)
         return min_i64(priority, PRIORITY_HIGH);
-    return chat_state(call->notice) == CHAT_FIRING ? priority : min_i64(priority, PRIORITY_SILENT);
+    if (call->notice->resolved || chat_state(call->notice) == CHAT_HANDLED)
+        return min_i64(priority, PRIORITY_SILENT);
+    return priority;
 }
 
 static void put_action(struct json_writer *w, const struct integration_call *call)

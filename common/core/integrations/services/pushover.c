@@ -117,7 +117,8 @@ static int render_texts(struct message *m, const struct pushover_config *c, stru
         str_eq_c(ret->priority, "2"))
         ret->priority = STR("1");
     /* Priorities 1 and 2 ignore the user's quiet hours. */
-    if (m->call->notice->page != NULL && m->call->notice->page->low_urgency &&
+    if ((m->call->notice->page != NULL ? m->call->notice->page->low_urgency
+                                       : m->call->is_informational) &&
         (str_eq_c(ret->priority, "1") || str_eq_c(ret->priority, "2")))
         ret->priority = STR("0");
     ret->device = m->call->notice->page != NULL ? message_address(m, "device", c->device)

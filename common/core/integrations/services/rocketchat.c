@@ -164,6 +164,8 @@ static void render(struct message *m, struct rocketchat_config *c)
 {
     c->fields = chat_page_fields(m, c->fields, c->text, TEMPLATE_CALL("rocketchat.default.text"));
     c->color = page_text(m, c->color, DEFAULT_COLOR, PAGE_COLOR);
+    if (chat_state(m->call->notice) == CHAT_NEUTRAL && str_eq_c(c->color, DEFAULT_COLOR))
+        c->color = STR("#808080");
     c->title = service_text(m, "title", c->title);
     c->title_link = required_url(message_text(m, c->title_link));
     c->text = service_text(m, "text", c->text);

@@ -3,6 +3,7 @@
 #include "common/base/text/search.h"
 #include "common/core/integrations/buttons.h"
 #include "common/core/integrations/field_sanitizers.h"
+#include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>
@@ -12,6 +13,7 @@
 #define USER_AGENT "Go-http-client/1.1"
 #define CHAT_ID_CACHE_MS (365 * MS_PER_DAY)
 #define MIGRATIONS_MAX 3
+#define DEFAULT_MESSAGE TEMPLATE_CALL("telegram.default.message")
 
 struct telegram_config {
     bool send_resolved;
@@ -43,7 +45,7 @@ static const struct config_field fields[] = {
         .min = INT64_MIN, .max = INT64_MAX),
     KEY(message, HTML,
         "Body text of the message. If `parse_mode` is `HTML`, template values are HTML-escaped.",
-        .fallback = TEMPLATE_CALL("telegram.default.message")),
+        .fallback = DEFAULT_MESSAGE),
     KEY(disable_notifications, BOOL,
         "Whether to deliver the message without a notification sound."),
     KEY(parse_mode, STR,
@@ -179,6 +181,9 @@ static int telegram_build(struct integration_call *call, struct engine_send *ret
     r = build_text(call, &c, &text, err);
     if (r < 0)
         return r;
+    /* tocsin's own text is either HTML or plain, so Telegram must not read it as Markdown. */
+    if (!str_eq_c(c.parse_mode, "HTML") && rendered_own_text(call, c.message, DEFAULT_MESSAGE))
+        c.parse_mode = STR_EMPTY;
     /* Retry, because the file may be missing only briefly while it is replaced. */
     if (message_secret(call, c.bot_token, c.bot_token_file, &token, err) < 0)
         return -EAGAIN;

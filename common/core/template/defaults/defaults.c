@@ -1,6 +1,7 @@
 #include "common/core/template/defaults/defaults.h"
 
-#define FILES(X) X(shared) X(page) X(digest) X(phone) X(chat) X(push) X(email) X(incident_services)
+#define FILES(X) \
+    X(shared) X(page) X(digest) X(phone) X(body) X(chat) X(push) X(email) X(incident_services)
 
 /* CMakeLists.txt defines TEMPLATE_DIRECTORY and makes this source file depend on the templates. */
 #define EMBED(name) \

@@ -236,6 +236,9 @@ static void default_templates_accept_the_same_data_as_alertmanager(void **state)
 #define LINE "Severity: critical. Started 31 Dec 23:00 UTC."
 #define CPU "Cpu <a> warning"
 #define URL "http://g/?i=a844.x"
+#define SPLIT_CPU "Cpu <\u200ba> warning"
+#define GRAPH "http://p/?a=1&b=2"
+#define ESCAPED_GRAPH "http://p/?a=1&amp;b=2"
 
 static void page_shows_team_problem_and_sites(void **state)
 {
@@ -248,31 +251,34 @@ static void page_shows_team_problem_and_sites(void **state)
         {ACKED, "email.default.subject", "Acknowledged by ann: DiskFull at ams1, fra1"},
         {REASSIGNED, "discord.default.title", "Reassigned to storage: DiskFull at ams1, fra1"},
         {PAGE_RESOLVED, "pushover.default.title", "Resolved: DiskFull at ams1"},
-        {PAGE, "pushover.default.message", CPU "\n" LINE " Step 1. Incident a844be45."},
+        {PAGE, "pushover.default.message",
+         CPU "\n" LINE " Step 1. Incident a844be45.\nGraph: " GRAPH},
         {PAGE_AGAIN, "pushover.default.message",
          CPU "\n"
              "This incident is unacknowledged.\n" LINE
              " Step 2, round 3. Incident a844be45 (possible duplicate: "
-             "failover)."},
-        {ACKED, "pushover.default.message", "ann: # on *it*\n" CPU "\n" LINE " Incident a844be45."},
+             "failover).\nGraph: " GRAPH},
+        {ACKED, "pushover.default.message",
+         "ann: # on *it*\n" CPU "\n" LINE " Incident a844be45.\nGraph: " GRAPH},
         {PAGE_RESOLVED, "pushover.default.message",
          "- " CPU "\n- Ram b critical\n" LINE " Resolved after 59m 59s. Incident a844be45."},
-        {PAGE, "slack.default.text", "Cpu &lt;a&gt; warning"},
+        {PAGE, "slack.default.text", "Cpu &lt;a&gt; warning\n<" ESCAPED_GRAPH "|Graph>"},
         {PAGE_AGAIN, "slack.default.text",
          "Cpu &lt;a&gt; warning\n"
-         "This incident is unacknowledged."},
+         "This incident is unacknowledged.\n<" ESCAPED_GRAPH "|Graph>"},
         {PAGE, "slack.default.footer", "Incident a844be45"},
         {PAGE_RESOLVED, "slack.default.color", "good"},
         {ACKED, "slack.default.color", "warning"},
         {PAGE, "slack.default.titlelink", URL},
         {PAGE, "telegram.default.message",
-         "storage: DiskFull at ams1\n" CPU "\n" LINE " Step 1. Incident a844be45.\n" URL},
+         "storage: DiskFull at ams1\n" CPU "\n" LINE
+         " Step 1. Incident a844be45.\nOpen the incident: " URL "\nGraph: " GRAPH},
         {PAGE, "msteamsv2.default.text",
-         CPU "\n\n" LINE " Step 1. Incident a844be45.\n\n"
-             "[Open the incident](" URL ")"},
+         SPLIT_CPU "\n\n" LINE " Step 1. Incident a844be45.\n\n"
+                   "[Open the incident](" URL ")\n\n[Graph](" GRAPH ")"},
         {ACKED, "discord.default.message",
          "ann: \\# on \\*it\\*\nCpu \\<a\\> warning\n" LINE " Incident a844be45.\n"
-         "[Open the incident](" URL ")"},
+         "[Open the incident](" URL ")\n[Graph](" GRAPH ")"},
         {PAGE, "pagerduty.default.description", "storage: DiskFull at ams1 - " CPU},
         {PAGE, "pagerduty.default.client", "tocsin"},
     };
@@ -300,7 +306,8 @@ static void shift_notifications_are_short(void **state)
                   "You are on call: disks");
     assert_contains(
         render(set, SHIFTS, "{{ template \"email.default.html\" . }}", TEMPLATE_HTML, a).p,
-        "<p>ann has arranged that. &lt;3</p>\n</body>");
+        "<p>ann has arranged that. &lt;3</p>\n<p><a href=\"" ESCAPED_GRAPH
+        "\">Open tocsin</a></p>\n</body>");
     arena_free(a);
     template_set_free(set);
 }
@@ -387,7 +394,8 @@ static void phones_report_an_unreachable_site_but_no_possible_duplicate(void **s
         {"dc_split", GATEWAY, TITLE ": <a>. " CPU ". " REASON},
         {"site_silent", GATEWAY, TITLE ": <a>. The site is unreachable. " CPU ". " REASON},
         {"site_silent", "{{ template \"rocketchat.default.text\" . }}",
-         CPU "\nThe site is unreachable. " REASON},
+         SPLIT_CPU "\nThe site is unreachable. " REASON "\n[Graph](" GRAPH ")"},
+        {"dc_split", "{{ template \"sns.default.message\" . }}", TITLE "\n" CPU "\n" REASON FACTS},
     };
     struct template_set *set = template_set_load(NULL, 0, NULL);
     struct arena *a = arena_new(0);
@@ -463,20 +471,20 @@ static void long_alert_list_is_truncated_with_a_count(void **state)
     n.alerts_n = ARRAY_SIZE(many);
     n.truncated_alerts = 90;
     env.counted = &counted;
-    assert_int_equal(template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_text\" . }}"),
-                                      data_from_notice(a, &n, (struct labels){0}), &env, a, &got,
-                                      &err),
-                     0);
+    assert_int_equal(
+        template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_content_and_facts\" . }}"),
+                         data_from_notice(a, &n, (struct labels){0}), &env, a, &got, &err),
+        0);
     assert_true(
         str_starts(got, STR("- Full (db0)\n- Full (db1)\n- Full (db2)\n- Full (db3)\n- Full (db4)\n"
                             "and 92 more alerts\n"
                             "This incident is unack")));
     assert_true(counted);
     n.common_annotations = (struct labels){same, 1}; /* A common summary is shown only once. */
-    assert_int_equal(template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_text\" . }}"),
-                                      data_from_notice(a, &n, (struct labels){0}), &env, a, &got,
-                                      &err),
-                     0);
+    assert_int_equal(
+        template_execute(set, TEMPLATE_TEXT, STR("{{ template \"__tocsin_content_and_facts\" . }}"),
+                         data_from_notice(a, &n, (struct labels){0}), &env, a, &got, &err),
+        0);
     assert_true(str_starts(got, STR("Full\n97 alerts: db0, db1, db2, db3, db4 and 92 more\n"
                                     "This incident is unack")));
     arena_free(a);
@@ -509,7 +517,7 @@ static void a_description_replaces_a_summary_that_repeats_the_title(void **state
         {"On battery (0a1b2c3d)", "On battery", "Device:\n\n *ups3*\n", "Device: \\*ups3\\*\n", 1},
         {"On battery (0a1b2c3d)", "On battery", "ups3", "- ups3\n- ups3\n", 2},
         {"On battery (0a1b2c3d)", "On battery", " ", "On battery\nSeverity", 1},
-        {"Ups", "On battery", "ups3", "On battery\nSeverity", 1},
+        {"Ups", "On battery", "ups3", "On battery\nups3\nSeverity", 1},
         {"UpsOnBattery", "On battery", "ups3", "On battery\n2 alerts", 2},
         {"Ü", "Ü", TEN(TEN("äöü")) "x", TEN(TEN("äöü")) "..\n", 1},
         {TEN("Battery") "…", TEN("Battery") " low", "ups3", TEN("Battery") " low - ups3\n", 1},
@@ -543,9 +551,8 @@ static void a_test_email_shows_its_code_below_the_heading(void **state UNUSED)
 
     n.reason = STR("test");
     n.common_annotations = (struct labels){&summary, 1};
-    assert_true(
-        str_contains(render_notice(&n, "email.default.html", TEMPLATE_HTML, a),
-                     STR("from tocsin</strong></p>\n<p>Enter code 12345678.</p>\n</body>")));
+    assert_true(str_contains(render_notice(&n, "email.default.html", TEMPLATE_HTML, a),
+                             STR("from tocsin</strong></p>\n<p>Enter code 12345678.</p>\n<p><a ")));
 }
 
 static void the_title_has_whole_names(void **state)
@@ -596,7 +603,7 @@ static void templates_see_the_incident_and_the_user(void **state)
         {PAGE, "{{ template \"telegram.default.message\" . }}",
          "<b>storage: DiskFull at ams1</b>\nCpu &lt;a&gt; warning\n" LINE
          " Step 1. Incident a844be45.\n"
-         "<a href=\"" URL "\">Open the incident</a>",
+         "<a href=\"" URL "\">Open the incident</a>\n<a href=\"" ESCAPED_GRAPH "\">Graph</a>",
          TEMPLATE_HTML},
         {MIXED,
          "({{ if .Incident }}page{{ end }}{{ .Incident.Title }}{{ .PossibleDuplicate }}"

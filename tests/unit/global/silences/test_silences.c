@@ -432,7 +432,9 @@ static void the_author_is_notified_when_a_long_silence_ends(void **state)
     advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     assert_int_equal(pages_to(&w, "http://talk/"), 1);
-    assert_non_null(strstr(last_page(&w)->body, "TocsinSilenceEnding"));
+    assert_contains(last_page(&w)->body, "\"Your silence expires soon\"");
+    assert_contains(last_page(&w)->body, "is still firing.\\nComment: disks");
+    assert_contains(last_page(&w)->body, "/#/silences\"");
     deliver_all(&w);
     advance_with_duty(&w, fra_e1, UUID_A, MS_PER_DAY);
     assert_int_equal(pages_to(&w, "http://talk/"), 2);

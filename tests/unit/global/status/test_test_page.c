@@ -107,6 +107,24 @@ static uint64_t confirm_page(struct world *w, size_t n)
     return web(w, "POST", "/api/v1/test-page/confirm", "", body);
 }
 
+static void slack_gets_the_code_and_a_link_to_the_web_url(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1",
+                      "web_url: https://tocsin.example.org\n"
+                      "receivers: [{name: chat, slack_configs: [{api_url: 'http://chat/'}]}]\n"
+                      "users: [{name: alice, notify: [{receiver: chat}]}]\n"
+                      "escalation_policies: [{name: p, steps: [{notify: [{receiver: chat}]}]}]\n"
+                      "teams: [{name: root, escalation_policy: p}]\n");
+    (void)request_test(&w);
+    assert_contains(w.sent.v[0].body, "\"username\":\"tocsin\"");
+    assert_contains(w.sent.v[0].body, "\"text\":\"Confirm with code ");
+    assert_contains(w.sent.v[0].body, "\"title_link\":\"https://tocsin.example.org/");
+    assert_answer(&w, confirm_page(&w, 0), 200, "\"chat\"");
+    world_clear(&w);
+}
+
 static void a_code_confirms_only_its_own_contact_method(void **state)
 {
     struct world w;
@@ -205,6 +223,7 @@ int main(void)
         cmocka_unit_test(a_receiver_that_hangs_does_not_hold_the_response),
         cmocka_unit_test(a_user_gets_one_test_per_minute),
         cmocka_unit_test(a_page_that_stays_open_is_resolved_even_after_a_reload),
+        cmocka_unit_test(slack_gets_the_code_and_a_link_to_the_web_url),
         cmocka_unit_test(a_code_confirms_only_its_own_contact_method),
         cmocka_unit_test(a_missing_phone_number_names_the_file_to_change),
         cmocka_unit_test(a_link_confirms_at_any_node_without_a_login),
