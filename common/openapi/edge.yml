@@ -342,9 +342,12 @@ paths:
                 properties:
                   v: *v
                   incident: {$ref: "#/components/schemas/Incident"}
+                  first_alert: {$ref: "#/components/schemas/FirstAlert"}
+                  runbook_urls: {<<: *texts, description: "Up to 3 HTTP or HTTPS URLs from the annotation `runbook_url` or `runbook`, without credentials."}
+                  graph_url: {<<: *text, description: "An HTTP or HTTPS URL from `generatorURL`, without credentials."}
                   members:
                     type: array
-                    items: {type: object, properties: {fingerprint: *text, labels: *labels, annotations: *labels, covered: *boolean}}
+                    items: {type: object, properties: {fingerprint: *text, labels: *labels, annotations: *labels, covered: *boolean, subject: *text}}
                   timeline: {type: array, items: {$ref: "#/components/schemas/TimelineEntry"}}
                   escalation: {$ref: "#/components/schemas/Escalation"}
                   denied: {type: object, description: The error message for each action that your role does not allow., additionalProperties: *text}

@@ -1860,6 +1860,9 @@ components:
         labels: *labels
         alarm_labels: *labels
         alarm_summary: *text
+        first_alert: {$ref: "#/components/schemas/FirstAlert"}
+        runbook_urls: {<<: *texts, description: "Up to 3 HTTP or HTTPS URLs from the annotation `runbook_url` or `runbook`, without credentials."}
+        graph_url: {<<: *text, description: "An HTTP or HTTPS URL from `generatorURL`, without credentials."}
         members:
           type: array
           description: Up to 1,000 entries, with one entry for each edge that reports an alert.
@@ -1879,6 +1882,7 @@ components:
               starts_at: *time
               starts_at_local: {type: string, description: See `opened_at_local`.}
               transitions: *integer
+              subject: {<<: *text, description: What the alert is about. A duplicate omits it.}
               labels: *labels
               annotations: *labels
         members_left_out: {<<: *integer, description: The number of entries that are omitted from `members`.}

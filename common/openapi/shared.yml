@@ -502,7 +502,7 @@ components:
     incidentSearch:
       name: q
       in: query
-      description: Selects the incidents that have all of these words in their ID, title, summary, team or sites. The maximum is 200 bytes.
+      description: Selects the incidents that have all of these words in their ID, title, subject, summary, team or sites. The maximum is 200 bytes.
       schema: {type: string, maxLength: 200}
     urgency: {name: urgency, in: query, description: Selects incidents by urgency., schema: {type: string, enum: [high, low]}}
     incidentOrder:
@@ -823,6 +823,10 @@ components:
         state: {type: string, enum: [triggered, acknowledged, resolved]}
         title: *text
         detail: {type: string, description: The label values that distinguish the incident from others with the same title.}
+        display_detail: {type: string, description: "If present, the text to show instead of `detail`, which names an exporter or is too long."}
+        subject:
+          type: string
+          description: What the alerts are about, such as their hosts or pods. It omits what the title and its detail show, and its wording may change.
         summary: {type: string, description: The first 300 bytes of an alert's summary or description. A global node returns it only in lists.}
         severity:
           type: string
@@ -1116,6 +1120,10 @@ components:
                 properties:
                   {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text,
                    affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer}
+    FirstAlert:
+      type: object
+      description: The texts of the incident's most important alert. Unacknowledged alerts come first.
+      properties: {summary: *text, description: *text}
     WebhookEvent:
       type: string
       description: >-

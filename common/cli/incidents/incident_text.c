@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
+#include "common/base/text/words.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
@@ -116,6 +117,34 @@ void incident_print_status(struct json_object *incident)
     printf("\n");
 }
 
+static bool print_if_set(const char *name, struct str text)
+{
+    struct buf line CLEARED = BUF_EMPTY;
+
+    words_add_line(&line, text);
+    if (line.n > 0)
+        table_print_clean(name, buf_str(&line));
+    return line.n > 0;
+}
+
+/* These lines are not part of a table, because wrapping would break the URLs. */
+void incident_print_context(struct json_object *response)
+{
+    struct json_object *first = am_object_of(response, "first_alert");
+    bool any = print_if_set("Description: ", am_text_of(first, "description"));
+
+    JSON_EACH (am_list_of(response, "runbook_urls"), it) {
+        if (json_object_is_type(it.o, json_type_string))
+            any |= print_if_set("Runbook: ", json_str(it.o));
+    }
+    any |= print_if_set("Graph: ", am_text_of(response, "graph_url"));
+    if (any)
+        printf("\n");
+    json_object_object_del(response, "first_alert");
+    json_object_object_del(response, "runbook_urls");
+    json_object_object_del(response, "graph_url");
+}
+
 /* ---- Display names ---- */
 
 static const char *const field_names[][2] = {
@@ -123,6 +152,7 @@ static const char *const field_names[][2] = {
     {"state", "State"},
     {"suppressed", "Suppressed"},
     {"title", "Title"},
+    {"subject", "Subject"},
     {"severity", "Severity"},
     {"urgency", "Urgency"},
     {"deferred", "Waiting for support hours"},
@@ -183,6 +213,7 @@ static const char *const column_names[][2] = {
     {"transitions", "STATE CHANGES"},
     {"labels", "LABELS"},
     {"annotations", "ANNOTATIONS"},
+    {"subject", "SUBJECT"},
     {"user", "USER"},
     {"at", "TIME"},
     {"holds", "ACTIVE"},

@@ -7,6 +7,8 @@
 /* Prints a few sentences that say what state the incident is in, what happens next and what the
  * reader can do, followed by a blank line. */
 void incident_print_status(struct json_object *incident);
+/* Prints the description, runbooks and graph of the alerts, and removes them from the response. */
+void incident_print_context(struct json_object *response);
 /* Warns that sites of the incident or digest are unreachable, if they are, and says where to
  * acknowledge instead. */
 void incident_warn_if_unreachable(struct json_object *response);

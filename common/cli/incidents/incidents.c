@@ -39,6 +39,27 @@ static void complete_title(struct json_object *incident)
     json_object_object_del(incident, "detail");
 }
 
+static void use_display_detail(struct json_object *incident)
+{
+    if (json_object_object_get_ex(incident, "display_detail", NULL))
+        objects_set_text(incident, "detail", am_text_of(incident, "display_detail"));
+    json_object_object_del(incident, "display_detail");
+}
+
+/* Sets the title for a terminal, such as "DiskFull (db): db1, db2". Scripts get a title that does
+ * not change with the incident's alerts. */
+static void complete_title_with_subject(struct json_object *incident)
+{
+    struct str subject = am_text_of(incident, "subject");
+
+    use_display_detail(incident);
+    complete_title(incident);
+    if (subject.n > 0)
+        objects_set_text(
+            incident, "title",
+            arena_fmt(cli_arena(), "%s: %s", am_text_of(incident, "title").p, subject.p));
+}
+
 /* Appends the urgency to the severity if it is low, as in "warning (low urgency)". Scripts that
  * read the table get the plain severity. */
 static void complete_severity(struct json_object *incident)
@@ -68,7 +89,10 @@ void incidents_print(struct json_object *list)
     size_t n = ARRAY_SIZE(columns) - (add_source_ids(list) ? 0 : 1);
 
     JSON_EACH (list, it) {
-        complete_title(it.o);
+        if (isatty(STDOUT_FILENO))
+            complete_title_with_subject(it.o);
+        else
+            complete_title(it.o);
         complete_severity(it.o);
     }
     objects_print_table(list, columns, n, "no matching incidents");
@@ -214,10 +238,12 @@ static void print_incident(struct json_object *response)
 
     drop_duplicate_reports(o);
     drop_details(o);
+    use_display_detail(o);
     complete_title(o);
     incident_print_status(o);
     incident_warn_if_unreachable(o);
     json_object_object_del(o, "unreachable");
+    incident_print_context(response);
     incident_print_fields(o);
     print_lists(o);
     if (o != response)
@@ -259,7 +285,8 @@ static const struct cli_option list_options[] = {
     {.name = "urgency", .value = "URGENCY", .help = "Filter by urgency: high or low"},
     {.name = "search",
      .value = "WORDS",
-     .help = "Show only incidents with all of these words in their ID, title, summary, team or "
+     .help = "Show only incidents with all of these words in their ID, title, subject, summary, "
+             "team or "
              "sites"},
     {.name = "order",
      .value = "ORDER",

@@ -4,6 +4,7 @@
 #include "common/base/text/readable_time.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
+#include "common/base/text/words.h"
 #include "common/base/utf8.h"
 #include "common/core/model/forward_wait.h"
 #include "common/core/web/assets.h"
@@ -14,9 +15,7 @@
 #define LISTED_MAX 20
 #define ALERTS_LISTED_MAX 10
 #define LABELS_LISTED_MAX 8
-#define RUNBOOKS_MAX 3
 #define TEXT_BYTES_MAX 600
-#define URL_BYTES_MAX KIB(4)
 
 static const char header[] =
     "<header><svg aria-hidden=true width=26 height=26 viewBox='0 0 64 64'>"
@@ -131,7 +130,17 @@ static void add_title(struct buf *b, const struct json_view *incident)
     struct str title = json_view_text(incident, "title"),
                detail = json_view_text(incident, "detail");
 
+    (void)!JSON_GET(incident, NULL, INTO("display_detail", &detail));
     add(b, detail.n > 0 ? "$ ($)" : "$", title.n > 0 ? title : STR("(no title)"), detail);
+}
+
+/* Adds the subject of an incident or alert, unless the summary next to it already says the same. */
+static void add_subject(struct buf *b, const struct json_view *o, struct str summary)
+{
+    struct str subject = json_view_text(o, "subject"), shown = str_sub(summary, 0, TEXT_BYTES_MAX);
+
+    if (subject.n > 0 && words_find(shown, subject) == shown.n)
+        add(b, "<div><b>$</b></div>", subject);
 }
 
 static uint64_t new_alerts_of(const struct json_view *incident)
@@ -320,16 +329,11 @@ static struct firing firing_of(const struct json_view *members, struct arena *a)
     return ret;
 }
 
-static struct str annotation_of(const struct json_view *alert, const char *name)
+static struct str summary_of(const struct json_view *annotations)
 {
-    return json_view_text(json_view_find(alert, STR("annotations")), name);
-}
+    struct str summary = json_view_text(annotations, "summary");
 
-static struct str summary_of(const struct json_view *alert)
-{
-    struct str summary = annotation_of(alert, "summary");
-
-    return summary.n > 0 ? summary : annotation_of(alert, "description");
+    return summary.n > 0 ? summary : json_view_text(annotations, "description");
 }
 
 /* Returns whether a label tells the alert apart from the others. A lone alert shows the labels that
@@ -350,12 +354,14 @@ static void add_alert(struct buf *b, const struct firing *all, const struct json
                       struct arena *a)
 {
     const struct json_view *labels = json_view_find(alert, STR("labels"));
-    struct str summary = summary_of(alert), cause = json_view_text(alert, "suppressed");
+    struct str summary = summary_of(json_view_find(alert, STR("annotations"))),
+               cause = json_view_text(alert, "suppressed");
     size_t listed = 0;
 
-    add(b, is_new(alert) ? "<li><mark>New</mark> $<small>" : "<li>$<small>",
+    add(b, is_new(alert) ? "<li><mark>New</mark> $" : "<li>$",
         summary.n > 0 ? summary : json_view_text(labels, "alertname"));
-    add(b, "Since $", time_of(alert, "starts_at", a));
+    add_subject(b, alert, summary);
+    add(b, "<small>Since $", time_of(alert, "starts_at", a));
     if (str_eq_c(json_view_text(alert, "state"), "stale"))
         add(b, " · may be out of date");
     if (cause.n > 0)
@@ -396,27 +402,32 @@ static void add_alerts(struct buf *b, const struct firing *all, const struct jso
         buf_add_fmt(b, "<p>%lu more not shown.</p>", left_out);
 }
 
-static void add_runbooks(struct buf *b, const struct firing *all)
+static void add_link(struct buf *b, struct str url, const char *name, size_t number)
 {
-    struct str shown[RUNBOOKS_MAX];
+    if (!is_web_url(url))
+        return;
+    add(b, "<a class=more rel=noreferrer href='");
+    add_text(b, url); /* add() would truncate a long URL. */
+    add(b, "'>$", str_from(name));
+    if (number > 1)
+        buf_add_fmt(b, " %zu", number);
+    add(b, "</a>");
+}
+
+/* This part follows the buttons, so that a long description cannot push them off the screen. */
+static void add_context(struct buf *b, const struct json_view *o, struct str summary)
+{
+    const struct json_view *runbooks = json_view_find(o, STR("runbook_urls"));
+    struct str description = json_view_text(json_view_find(o, STR("first_alert")), "description");
     size_t n = 0;
 
-    for (size_t i = 0; i < all->n && n < RUNBOOKS_MAX; i++) {
-        struct str url = annotation_of(all->v[i], "runbook_url");
-        size_t k = 0;
-
-        while (k < n && !str_eq(shown[k], url))
-            k++;
-        if (k < n || !is_web_url(url) || url.n > URL_BYTES_MAX)
-            continue;
-        shown[n++] = url;
-        add(b, "<a class=more rel=noreferrer href='");
-        add_text(b, url);
-        add(b, "'>Runbook");
-        if (n > 1)
-            buf_add_fmt(b, " %zu", n);
-        add(b, "</a>");
+    if (description.n > 0 && !str_eq(description, summary))
+        add(b, "<h2>Description</h2><p>$</p>", description);
+    JSON_VIEW_EACH (runbooks, it) {
+        if (it->kind == JSON_STRING)
+            add_link(b, it->text, "Runbook", ++n);
     }
+    add_link(b, json_view_text(o, "graph_url"), "Graph", 1);
 }
 
 /* ---- views ---- */
@@ -439,14 +450,14 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
     (void)!JSON_GET(o, NULL, INTO_ARRAY("members", &members), INTO_OBJECT("incident", &i));
     firing = firing_of(members, a);
     is_open = !str_eq_c(json_view_text(i, "state"), "resolved");
-    for (size_t n = 0; n < firing.n && summary.n == 0; n++)
-        summary = summary_of(firing.v[n]);
-    if (summary.n == 0 && firing.n == 0 && json_view_count(members) > 0)
-        summary = summary_of(members->v);
+    if (summary.n == 0)
+        summary = summary_of(json_view_find(o, STR("first_alert")));
     open_card(b, "section", i);
     add(b, "<h1>");
     add_title(b, i);
-    add(b, summary.n > 0 ? "</h1><p>$</p>" : "</h1>", summary);
+    add(b, "</h1>");
+    add_subject(b, i, summary);
+    add(b, summary.n > 0 ? "<p>$</p>" : "", summary);
     add_facts(b, i, time_of(i, "opened_at", a));
     add(b, "</section>");
     if (new_alerts_of(i) > 0) {
@@ -469,7 +480,7 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
         add_snooze(b, link, new_alerts_of(i) > 0);
     if (is_open && !link->at_edge) /* Standby cannot escalate on request. */
         add_escalate(b, link, o);
-    add_runbooks(b, &firing);
+    add_context(b, o, summary);
     add_alerts(b, &firing, o, a);
 }
 
@@ -504,6 +515,7 @@ static void add_digest(struct buf *b, const struct ack_link *link, const struct 
             add(b, " <strong>");
             add_title(b, it);
             add(b, "</strong>");
+            add_subject(b, it, STR_EMPTY);
             add_facts(b, it, STR_EMPTY);
         }
     }

@@ -3,10 +3,10 @@ import { icon } from "../lib/icons.js";
 import { actionForm, expireOutcome, isOutcomePending, outcomeMessage } from "./incident_actions.js";
 import { escalationPath, failedPages } from "./incident_path.js";
 import { timeline } from "./incident_timeline.js";
-import { members, runbooks, summaryBelow } from "./members.js";
+import { members, summaryBelow } from "./members.js";
 import { displayName } from "../lib/names.js";
 import { outageNotice } from "./outage_notice.js";
-import { callApi, count, element } from "../lib/page.js";
+import { callApi, count, element, link } from "../lib/page.js";
 import { limitedPager } from "../lib/paging_text.js";
 import { edge } from "../tier.js";
 import { timeDistance, when } from "../lib/times.js";
@@ -16,11 +16,12 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
 
 /**
  * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean, holds_open?: boolean,
- *   labels: Record<string, string>, annotations: Record<string, string>}} Member
+ *   subject?: string, labels: Record<string, string>, annotations: Record<string, string>}} Member
  * @typedef {{at: string, what: string, who?: string, user?: string, text?: string}} Entry
  * @typedef {{id: string, title: string, team: string, rule: string}} Related
  * @typedef {{id: string, state: string, title: string, detail?: string, severity: string, urgency?: string, deferred?: boolean,
- *   team: string, affected_sites: string[],
+ *   team: string, affected_sites: string[], display_detail?: string, subject?: string,
+ *   first_alert?: {summary: string, description: string}, runbook_urls?: string[], graph_url?: string,
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[], escalates_to?: string,
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
@@ -56,7 +57,8 @@ const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
  * @returns {string}
  */
 export function fullTitle(i) {
-  return `${i.title || "(no title)"}${i.detail ? ` (${i.detail})` : ""}`;
+  const detail = i.display_detail ?? i.detail;
+  return `${i.title || "(no title)"}${detail ? ` (${detail})` : ""}`;
 }
 
 /**
@@ -67,9 +69,9 @@ export function fullTitle(i) {
  */
 function summary(i) {
   if (i.created_by) return `Created by ${displayName(i.created_by)}${i.description ? `: ${i.description}` : "."}`;
-  const described = i.members.find(m => m.annotations.summary || m.annotations.description), name = i.title.split(" ")[0] || "";
+  const name = i.title.split(" ")[0] || "";
   if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
-  return described ? summaryBelow(i.title, described.annotations) || described.annotations.description || "" : i.alarm_summary ?? "";
+  return i.first_alert ? summaryBelow(i.title, i.first_alert) || i.first_alert.description : i.alarm_summary ?? "";
 }
 
 /**
@@ -139,11 +141,20 @@ function statusText(i) {
 }
 
 /**
+ * Returns a link that is named after its host and path.
+ * @param {string} url
+ */
+function shortLink(url) {
+  const name = url.replace(/^https?:\/\/|\?.*/g, "");
+  return link(url, name.length > 44 ? `${name.slice(0, 20)}…${name.slice(-20)}` : name);
+}
+
+/**
  * @param {Incident} i
  * @returns {HTMLElement}
  */
 function header(i) {
-  const text = summary(i), links = runbooks(i.members), open = i.state !== "resolved";
+  const text = summary(i), links = (i.runbook_urls || []).map(shortLink), open = i.state !== "resolved";
   /** @type {(name: string, ...value: (Node | string)[]) => HTMLElement} */
   const fact = (name, ...value) => element("div", {}, element("dt", {}, name), element("dd", {}, ...value));
   return element("div", { class: "incident-head" },
@@ -151,13 +162,15 @@ function header(i) {
     element("div", { class: "line", id: "badges" }, stateBadge(i.state), severityBadge(i.severity),
       ...(open && i.snoozed_until ? [stateBadge("snoozed")] : []), ...(i.suppressed ? [stateBadge(i.suppressed)] : []),
       ...(i.urgency ? [badge(`${i.urgency} urgency`, "neutral")] : [])),
+    ...(i.subject ? [element("p", { class: "subject" }, i.subject)] : []),
     ...(text ? [element("p", { class: "text lead" }, text)] : []),
     element("dl", { class: "incident-facts" },
       ...(i.team ? [fact("Team", edge || i.by_link ? i.team : element("a", { href: `#/teams/${encodeURIComponent(i.team)}` }, i.team))] : []),
       fact(i.affected_sites.length > 1 ? "Sites" : "Site", i.affected_sites.join(", ") || "none"),
       fact("Triggered", when(i.opened_at), ` · ${timeDistance(i.opened_at)} ago`),
       ...(i.given_to ? [fact("Assigned to", person(i.given_to))] : []),
-      ...(links.length ? [fact(links.length > 1 ? "Runbooks" : "Runbook", ...links.flatMap((a, n) => [n ? ", " : "", a]))] : [])),
+      ...(links.length ? [fact(links.length > 1 ? "Runbooks" : "Runbook", ...links.flatMap((a, n) => [n ? ", " : "", a]))] : []),
+      ...(i.graph_url ? [fact("Graph", shortLink(i.graph_url))] : [])),
     ...(i.by_link ? [] : siteLinks(i)));
 }
 

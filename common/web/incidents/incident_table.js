@@ -95,7 +95,8 @@ function responder(i) {
  */
 function title(i) {
   const href = `#/incidents/${encodeURIComponent(i.id)}${linkKey() ? `?key=${encodeURIComponent(linkKey())}` : ""}`;
-  return [element("a", { class: "name", href }, fullTitle(i)), ...(i.summary ? [element("small", { class: "summary", title: i.summary }, i.summary)] : [])];
+  const about = [i.subject, i.summary].filter(Boolean).join(" · ");
+  return [element("a", { class: "name", href }, fullTitle(i)), ...(about ? [element("small", { class: "summary", title: about }, about)] : [])];
 }
 
 /**

@@ -9,7 +9,6 @@ import { badge, padded, panel } from "../lib/ui.js";
 /** @typedef {import("./incident.js").Member} Member */
 
 const MAX_SHOWN = 50; // Shared equally among the sites. Further alerts are only counted.
-const MAX_RUNBOOKS = 3;
 const MAX_HEADLINE = 300; // Characters of a description that replace a summary.
 const LEADING_ANNOTATIONS = ["summary", "message", "description", "runbook_url"]; // These annotations are shown first, in this order.
 
@@ -88,18 +87,6 @@ export function sharedLabels(all) {
 }
 
 /**
- * Returns links to the alerts' runbooks, each named after its host and path.
- * @param {Member[]} all
- * @returns {Node[]}
- */
-export function runbooks(all) {
-  return [...new Set(all.map(m => m.annotations.runbook_url || ""))].map(url => {
-    const name = url.replace(/^https?:\/\//i, "");
-    return link(url, name.length > 44 ? `${name.slice(0, 20)}…${name.slice(-20)}` : name);
-  }).flatMap(a => a instanceof Node ? [a] : []).slice(0, MAX_RUNBOOKS);
-}
-
-/**
  * Converts a suppression cause from the API, such as "silence:ID", to the alert's state.
  * @param {string} cause
  * @returns {string}
@@ -115,11 +102,12 @@ function suppressedState(cause) {
  * @returns {HTMLElement}
  */
 function row(m, labels, notes) {
-  const { instance = "", site: _, ...more } = Object.fromEntries(unsharedEntries(m.labels, labels)), fires = m.state === "firing" && !m.suppressed;
+  const title = m.subject || m.labels.alertname || "Alert", fires = m.state === "firing" && !m.suppressed;
+  const more = unsharedEntries(m.labels, labels).filter(([name, value]) => name !== "site" && !(name === "instance" && value === title));
   const state = fires ? "" : badge(m.suppressed ? suppressedState(m.suppressed) : m.state, m.state === "resolved" ? "fine" : "neutral");
   return element("li", { class: "item" },
-    element("div", { class: "line" }, element("strong", {}, instance || m.labels.instance || m.labels.alertname || "Alert"), state, age(m.starts_at)),
-    ...annotationLines(unsharedEntries(m.annotations, notes)), ...chips(Object.entries(more)));
+    element("div", { class: "line" }, element("strong", {}, title), state, age(m.starts_at)),
+    ...annotationLines(unsharedEntries(m.annotations, notes)), ...chips(more));
 }
 
 /**

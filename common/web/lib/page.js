@@ -34,13 +34,19 @@ function isTall(text) {
 }
 
 /**
- * Returns a link if `url` is an HTTP or HTTPS URL. Otherwise returns `url` as plain text.
+ * Returns a link without credentials if `url` is an HTTP or HTTPS URL that was not truncated. Otherwise returns `url` as plain text.
  * @param {string} url
  * @param {string} text
  * @returns {Node | string}
  */
 export function link(url, text) {
-  return /^https?:\/\//i.test(url) ? element("a", { href: url, rel: "noreferrer noopener" }, text) : url;
+  if (!/^https?:\/\//i.test(url) || url.endsWith("…")) return url;
+  const a = /** @type {HTMLAnchorElement} */ (element("a", { href: url, rel: "noreferrer noopener" }, text));
+  if (a.username || a.password) {
+    a.username = a.password = "";
+    if (text === url) a.textContent = a.href;
+  }
+  return a.host ? a : url;
 }
 
 /**

@@ -4,7 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/api/http_params.h"
-#include "common/core/api/incident_query.h"
+#include "common/core/api/incident_sample.h"
 #include "common/core/api/response.h"
 #include "common/core/escalation/firing_token.h"
 #include "common/core/escalation/snooze.h"
@@ -189,12 +189,43 @@ struct str standby_incident_team(const struct edge *e, const struct standby_inci
     return label_of(e, i, STR("team"));
 }
 
-static struct str summary_of(const struct edge *e, const struct standby_incident *i,
-                             struct arena *a)
+static bool is_covered(const struct standby_incident *i, uint64_t fp)
 {
-    const struct alert *first = first_alert(e, i);
+    const struct standby_firing *f = standby_firing_find(i, fp);
 
-    return first != NULL ? incident_summary_of(alert_annotations(first, a)) : STR_EMPTY;
+    return f != NULL && (f->covered || f->covered_separately);
+}
+
+static void add_to_sample(const struct edge *e, const struct standby_incident *i, bool covered,
+                          struct incident_sample *s, struct arena *a)
+{
+    for (size_t n = 0; n < main_alerts(i)->n && !s->has_more; n++) {
+        uint64_t fp = main_alerts(i)->v[n];
+        const struct alert *m =
+            is_covered(i, fp) == covered ? alerts_find(edge_alerts(e), fp) : NULL;
+
+        if (m != NULL)
+            incident_sample_add(s, (struct notice_alert){.labels = alert_labels(m, a),
+                                                         .annotations = alert_annotations(m, a),
+                                                         .generator_url = alert_generator_url(m, a),
+                                                         .fp = fp});
+    }
+}
+
+/* Unanswered alerts come first. */
+static struct incident_sample sample_of(const struct edge *e, const struct standby_incident *i,
+                                        struct arena *a)
+{
+    struct incident_sample ret = {.n = 0};
+
+    add_to_sample(e, i, false, &ret, a);
+    add_to_sample(e, i, true, &ret, a);
+    return ret;
+}
+
+static struct str summary_of(const struct incident_sample *s)
+{
+    return s->n > 0 ? incident_summary_of(s->v[0].annotations) : STR_EMPTY;
 }
 
 /* Writes the reason why no page is sent, if all of the incident's alerts are suppressed. */
@@ -220,7 +251,8 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
 {
     int64_t due_ms = standby_decision(e, i, now).next.due_mono_ms, opened_wall_ms = now.wall_ms;
     struct arena *arena CLEARED_ARENA = arena_new(0);
-    struct str detail = label_of(e, i, STR("service")), summary = summary_of(e, i, arena);
+    struct str detail = label_of(e, i, STR("service"));
+    const struct incident_sample sample = sample_of(e, i, arena);
 
     VEC_EACH (main_alerts(i), uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
@@ -233,7 +265,8 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
              KV("title", i->title), KV("severity", STR("critical")),
              KV("team", standby_incident_team(e, i)), KV("generation", i->r.generation));
     json_put_nonempty(w, "detail", detail);
-    json_put_nonempty(w, "summary", summary);
+    incident_sample_put_subject(w, &sample, str_from(i->title), detail);
+    json_put_nonempty(w, "summary", summary_of(&sample));
     json_key_array(w, "affected_sites");
     json_add_str(w, edge_config(e)->federation->site);
     json_close_array(w);
@@ -254,12 +287,13 @@ static bool matches_search(const struct edge *e, const struct standby_incident *
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct buf text CLEARED = BUF_EMPTY;
+    const struct incident_sample sample = sample_of(e, i, a);
 
     buf_add_fmt(&text, "%s %s (" STR_FMT ") " STR_FMT " " STR_FMT " " STR_FMT,
                 standby_display_id(i), i->title, STR_ARG(label_of(e, i, STR("service"))),
-                STR_ARG(summary_of(e, i, a)), STR_ARG(standby_incident_team(e, i)),
+                STR_ARG(summary_of(&sample)), STR_ARG(standby_incident_team(e, i)),
                 STR_ARG(edge_config(e)->federation->site));
-    return incident_query_finds(q, &text);
+    return incident_sample_matches(&sample, q, &text);
 }
 
 /* Applies every filter except the state. All incidents on standby have high urgency. The filter
@@ -347,6 +381,7 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
 
 /* Writes the alerts that an answer covers, or the others, and counts them in *all. */
 static void write_alerts(struct edge *e, const struct standby_incident *i,
+                         const struct incident_sample *sample,
                          const struct standby_fingerprints *alerts, bool covered, size_t *all,
                          struct now now, struct json_writer *w)
 {
@@ -354,10 +389,8 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
 
     VEC_EACH (alerts, uint64_t, fp) {
         const struct alert *m = alerts_find(edge_alerts(e), *fp);
-        const struct standby_firing *f = standby_firing_find(i, *fp);
 
-        if (m == NULL || !alert_fires_for_paging(m) ||
-            (f != NULL && (f->covered || f->covered_separately)) != covered ||
+        if (m == NULL || !alert_fires_for_paging(m) || is_covered(i, *fp) != covered ||
             (*all)++ >= ALERTS_SHOWN_MAX)
             continue;
         json_open_object(w);
@@ -368,6 +401,7 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
         labels_put_json(w, "annotations", alert_annotations(m, a));
         if (has_covered(i))
             json_put_bool(w, "covered", covered);
+        incident_sample_put_alert_subject(w, sample, alert_labels(m, a), alert_annotations(m, a));
         json_close_object(w);
     }
 }
@@ -375,13 +409,16 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
 static void write_alert_list(struct edge *e, const struct standby_incident *i, struct now now,
                              struct json_writer *w)
 {
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct incident_sample sample = sample_of(e, i, a);
     size_t all = 0;
 
+    incident_sample_put_context(w, &sample);
     json_key_array(w, "members");
-    write_alerts(e, i, &i->firing, false, &all, now, w);
-    write_alerts(e, i, &i->firing, true, &all, now, w);
-    write_alerts(e, i, &i->suppressed, false, &all, now, w);
-    write_alerts(e, i, &i->suppressed, true, &all, now, w);
+    write_alerts(e, i, &sample, &i->firing, false, &all, now, w);
+    write_alerts(e, i, &sample, &i->firing, true, &all, now, w);
+    write_alerts(e, i, &sample, &i->suppressed, false, &all, now, w);
+    write_alerts(e, i, &sample, &i->suppressed, true, &all, now, w);
     json_close_array(w);
     json_put_u64(w, "members_left_out", all > ALERTS_SHOWN_MAX ? all - ALERTS_SHOWN_MAX : 0);
 }

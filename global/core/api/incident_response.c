@@ -20,6 +20,7 @@
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/requests.h"
+#include "global/core/listing/alert_sample.h"
 #include "global/core/listing/timeline_merge.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
@@ -114,7 +115,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     int64_t ack_ends = d.answers_expire_ms;
     const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
     struct arena *a CLEARED_ARENA = arena_new(256);
-    struct str paging_node = STR_EMPTY;
+    struct str paging_node = STR_EMPTY, detail = incident_detail(i, a);
+    struct incident_sample sample;
     struct report *report;
     uint64_t stale = 0;
 
@@ -125,7 +127,9 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     JSON_PUT(w, KV("title", i->title), KV("severity", severity_name(severity_shown(g, i))),
              KV("team", i->facts.shared.team_name), KV("generation", i->generation),
              KV("dedup_key", i->dedup_key));
-    json_put_nonempty(w, "detail", incident_detail(i, a));
+    json_put_nonempty(w, "detail", detail);
+    incident_sample_alerts(i, &sample);
+    incident_sample_put_subject(w, &sample, str_from(i->title), detail);
     json_put_str(w, "urgency", str_from(notice_urgency_name(incident_is_low_urgency(g, i))));
     json_put_flag(w, "deferred", due != TIME_NEVER && incident_is_deferred(g, i));
     json_put_flag(w, "wait_step", incident_is_at_wait_step(i));
@@ -198,7 +202,8 @@ static void add_local_time(struct json_writer *w, const struct global *g, struct
 }
 
 static void add_report(struct json_writer *w, const struct global *g, struct str user,
-                       const struct report *report, bool duplicate)
+                       const struct incident_sample *sample, const struct report *report,
+                       bool duplicate)
 {
     json_open_object(w);
     JSON_PUT(w, KV("site", report_site(report)), KV("node", report->stream->node),
@@ -216,6 +221,8 @@ static void add_report(struct json_writer *w, const struct global *g, struct str
     add_local_time(w, g, user, "starts_at_local", report->s.starts_wall_ms);
     labels_put_json(w, "labels", report->s.labels);
     labels_put_json(w, "annotations", report->s.annotations);
+    if (!duplicate)
+        incident_sample_put_alert_subject(w, sample, report->s.labels, report->s.annotations);
     json_close_object(w);
 }
 
@@ -234,7 +241,10 @@ static void add_reports(struct json_writer *w, const struct global *g, const str
 {
     const struct report *report;
     size_t all = 0, alerts = 0, shown = 0, room[RELEVANCES] = {0};
+    struct incident_sample sample;
 
+    incident_sample_alerts(i, &sample);
+    incident_sample_put_context(w, &sample);
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         all++;
         room[relevance_of(report)] += !is_duplicate(report);
@@ -251,13 +261,13 @@ static void add_reports(struct json_writer *w, const struct global *g, const str
         if (room[relevance_of(report)] == 0 || is_duplicate(report))
             continue;
         room[relevance_of(report)]--;
-        add_report(w, g, user, report, false);
+        add_report(w, g, user, &sample, report, false);
     }
     for (report = TAILQ_FIRST(&i->reports); report != NULL && shown < REPORTS_SHOWN_MAX;
          report = TAILQ_NEXT(report, incident_link)) {
         if (!is_duplicate(report))
             continue;
-        add_report(w, g, user, report, true);
+        add_report(w, g, user, &sample, report, true);
         shown++;
     }
     json_close_array(w);

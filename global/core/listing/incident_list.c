@@ -1,5 +1,6 @@
 #include "global/core/listing/incident_list.h"
 
+#include "common/base/json/json_output.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/model/notice.h"
@@ -13,6 +14,7 @@
 #include "global/core/incident/urgency.h"
 #include "global/core/inhibition/inhibition.h"
 #include "global/core/inhibition/rule_index.h"
+#include "global/core/listing/alert_sample.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
 #include "global/core/sites/reported_alerts.h"
@@ -26,14 +28,12 @@
 
 /* ---- Fields ---- */
 
-static struct str summary_of(const struct incident *i)
+static struct str summary_of(const struct incident *i, const struct incident_sample *sample)
 {
-    const struct report *report =
-        TAILQ_EMPTY(&i->holding) ? TAILQ_FIRST(&i->reports) : TAILQ_FIRST(&i->holding);
     struct str text;
 
     if (i->system == NULL)
-        return report != NULL ? incident_summary_of(report->s.annotations) : STR_EMPTY;
+        return sample->n > 0 ? incident_summary_of(sample->v[0].annotations) : STR_EMPTY;
     text = system_alert_is_manual(i->system) ? manual_description(i->system) : i->system->summary;
     return str_sub(text, 0, utf8_truncated_length(text, INCIDENT_SUMMARY_MAX));
 }
@@ -69,8 +69,10 @@ static void put_responder_names(struct json_writer *w, const struct incident *i)
 
 void incident_list_put_fields(struct json_writer *w, const struct incident *i)
 {
-    if (summary_of(i).n > 0)
-        json_put_str(w, "summary", summary_of(i));
+    struct incident_sample sample;
+
+    incident_sample_alerts(i, &sample);
+    json_put_nonempty(w, "summary", summary_of(i, &sample));
     if (!i->facts.resolved)
         put_responder_names(w, i);
 }
@@ -114,7 +116,10 @@ static bool matches_search(const struct incident *i, const struct incident_query
                            struct buf *text)
 {
     struct arena *a CLEARED_ARENA = arena_new(256);
-    const struct str parts[] = {incident_id(i), incident_full_title(i, a), summary_of(i),
+    struct incident_sample sample;
+
+    incident_sample_alerts(i, &sample);
+    const struct str parts[] = {incident_id(i), incident_full_title(i, a), summary_of(i, &sample),
                                 str_from(i->facts.shared.team_name)};
 
     buf_reset(text);
@@ -126,7 +131,7 @@ static bool matches_search(const struct incident *i, const struct incident_query
         buf_add_str(text, str_from(i->sites.v[n]));
         buf_add_char(text, ' ');
     }
-    return incident_query_finds(q, text);
+    return incident_sample_matches(&sample, q, text);
 }
 
 /* Applies every filter except the state. `text` is a scratch buffer. */

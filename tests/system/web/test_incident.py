@@ -114,11 +114,12 @@ def test_the_view_matches_the_api(world: World, screen: Browser) -> None:
     wait_for("both edges of both sites", 60, lambda: len(world.ask(path)["members"]) == 6)
     show(world, screen, "LinkDown", "carol")
     assert f"97% full {HOSTILE}" in screen.until("Firing alerts (3)")
+    assert re.findall(r"sw\d", texts(screen, ".incident-head .subject")[0]).count("sw1") == 1  # Both edges report it.
     assert texts(screen, ".alert-site") == [" ams1 1 alert", " fra1 2 alerts"]
     assert screen.run("return document.querySelectorAll('main img, main script').length") == 0
     links = screen.run("return [...document.querySelectorAll('main a')].map(a => a.href)")
     assert {url for url in links if not url.startswith(world.cluster.url("g1"))} == {
-        "https://runbooks.example/LinkDown", "https://graphs.example/1"}
+        "https://runbooks.example/LinkDown", "https://graphs.example/1", unsafe["generatorURL"]}
     assert screen.run("return document.title").startswith("● LinkDown")
 
     screen.until("Escalates to daan in")
