@@ -24,8 +24,8 @@ RUNTIME = f"{SHARED} common/io"
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
-                    "template/defaults template integrations integrations/services receivers roster route config alerts group notify "
-                    "monitoring api api/overview sms access web")),
+                    "subject template/text template/defaults template integrations integrations/services receivers roster route config "
+                    "alerts group notify monitoring api api/overview sms access web")),
     "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby drill relay standby_api health senders "
                            "sender_alerts api .")),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "

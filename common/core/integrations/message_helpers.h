@@ -6,7 +6,7 @@
 #include "common/base/json/json_output.h"
 #include "common/base/yaml/yaml.h"
 #include "common/core/integrations/notice_alert_selection.h"
-#include "common/core/template/unicode.h"
+#include "common/core/template/text/unicode.h"
 
 #define MESSAGE_BYTES_MAX MIB(64) /* Maximum size of a request body. */
 

@@ -8,7 +8,7 @@
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
 #include "common/core/template/funcs.h"
-#include "common/core/template/unicode.h"
+#include "common/core/template/text/unicode.h"
 
 #include <math.h>
 #include <unicase.h>

@@ -4,7 +4,7 @@
 #include "common/core/template/data.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/funcs.h"
-#include "common/core/template/markup.h"
+#include "common/core/template/text/markup.h"
 
 #define DATA_REASON 3
 

@@ -2,7 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
-#include "common/core/template/html_entity.h"
+#include "common/core/template/text/html_entity.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
-#include "common/core/template/unicode.h"
+#include "common/core/template/text/unicode.h"
 
 #define TRIM_MARK 2 /* Length of a trim marker, which is "-" and one white space character. */
 

@@ -2,7 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
-#include "common/core/model/alert_subject.h"
+#include "common/core/subject/alert_subject.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/standing.h"

@@ -8,7 +8,7 @@
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/integrations/notice_alert_selection.h"
-#include "common/core/model/page_wording.h"
+#include "common/core/subject/page_wording.h"
 #include "global/core/config/config.h"
 #include "global/core/config/display_name.h"
 #include "global/core/config/people.h"

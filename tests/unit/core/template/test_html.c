@@ -3,8 +3,8 @@
 #include "tests/lib/test.h"
 
 #include "common/core/template/html.h"
-#include "common/core/template/html_entity.h"
 #include "common/core/template/template.h"
+#include "common/core/template/text/html_entity.h"
 
 struct html_case {
     /* If want starts with "!", the rest is a substring of the expected error. */

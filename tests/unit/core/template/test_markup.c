@@ -3,7 +3,7 @@
 
 #include "common/base/utf8.h"
 #include "common/core/template/brevity.h"
-#include "common/core/template/markup.h"
+#include "common/core/template/text/markup.h"
 
 #define SPLIT "\u200b"
 

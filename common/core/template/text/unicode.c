@@ -1,4 +1,4 @@
-#include "common/core/template/unicode.h"
+#include "common/core/template/text/unicode.h"
 
 #include "common/base/utf8.h"
 

@@ -1,4 +1,4 @@
-#include "common/core/template/html_entity.h"
+#include "common/core/template/text/html_entity.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"

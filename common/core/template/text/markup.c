@@ -1,4 +1,4 @@
-#include "common/core/template/markup.h"
+#include "common/core/template/text/markup.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"

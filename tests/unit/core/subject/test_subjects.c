@@ -2,8 +2,8 @@
 #include "tests/lib/test.h"
 
 #include "common/core/integrations/notice_alert_selection.h"
-#include "common/core/model/alert_subject.h"
-#include "common/core/model/page_wording.h"
+#include "common/core/subject/alert_subject.h"
+#include "common/core/subject/page_wording.h"
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
 

@@ -1,8 +1,8 @@
-#include "common/core/model/page_wording.h"
+#include "common/core/subject/page_wording.h"
 
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
-#include "common/core/model/alert_subject.h"
+#include "common/core/subject/alert_subject.h"
 
 #define TITLE_RUNES 64 /* As in the template __tocsin_short. */
 #define FOLLOWUP_ALERTS 2

@@ -1,4 +1,4 @@
-#include "common/core/model/alert_subject.h"
+#include "common/core/subject/alert_subject.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"

@@ -1,7 +1,7 @@
 /* Tests which runbook and graph URLs become links. */
 #include "tests/lib/test.h"
 
-#include "common/core/model/alert_links.h"
+#include "common/core/subject/alert_links.h"
 
 static void only_complete_web_urls_without_credentials_become_links(void **state UNUSED)
 {
