@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Breaks a small tree on purpose: each check of tidy.py must notice."""
-import json
 import os
 import shutil
 import subprocess
@@ -43,49 +42,6 @@ def archive(folder, name, source):
     if os.path.exists(path):
         os.remove(path)
     subprocess.run(["ar", "rcs", path, obj], check=True)
-
-
-def check_new_c_files(tree):
-    def git(*args):
-        subprocess.run(["git", "-C", tree, "-c", "user.name=test", "-c", "user.email=test@example.org", *args],
-                       check=True, capture_output=True)
-
-    def commit():
-        git("commit", "--allow-empty", "-am", "change")
-
-    def passes(files):
-        out = subprocess.run([sys.executable, TIDY, "clang_changed", "--source", tree, "--build", tree], capture_output=True, text=True)
-        assert out.returncode == 0 and f"checking {files} files" in out.stderr, out
-
-    if not shutil.which("clang-tidy-14"):
-        print("skipped: the checks of clang-tidy, because clang-tidy-14 is not installed")
-        return
-    shutil.copy(os.path.join(os.path.dirname(TIDY), "../../.clang-tidy"), tree)
-    write(os.path.join(tree, "compile_commands.json"), json.dumps(
-        [{"directory": tree, "file": os.path.join(tree, n), "command": f"clang -c {n}"} for n in ("old.c", "tests/new.c")]))
-    write(os.path.join(tree, "old.c"), "int OldName;\n")
-    git("init")
-    git("add", ".")
-    commit()
-    os.environ.pop("TOCSIN_LINT_BASE", None)
-    write(os.path.join(tree, "tests/tidy/lint_base.txt"), "base\n")
-    expect("a missing lint base", "clang_changed", tree, tree, "has no commit base")
-    git("tag", "base")
-    passes(files=0)
-    write(os.path.join(tree, "tests/new.c"), "long NewName = 1;\n")
-    git("add", ".")
-    expect("a clang-tidy finding in a new test", "clang_changed", tree, tree, "new.c:1:6: error: invalid case style")
-    expect("a clang-tidy finding in an unchanged file", "clang", tree, tree, "old.c:1:5: error: invalid case style")
-    write(os.path.join(tree, "old.c"), "int OldName = 2;\n")
-    expect("a clang-tidy finding in a changed file", "clang_changed", tree, tree, "old.c:1:5: error: invalid case style")
-    git("checkout", "old.c")
-    for _ in range(10):
-        commit()
-    expect("a finding ten commits ago", "clang_changed", tree, tree, "new.c:1:6")
-    write(os.path.join(tree, "tests/new.c"), "int f(void) { int *p = 0; return *p; }\n")
-    expect("a finding of the static analyzer", "clang_changed", tree, tree, "NullDereference")
-    write(os.path.join(tree, "tests/new.c"), "long new_name = 1;\n")
-    passes(files=1)
 
 
 def main():
@@ -143,8 +99,6 @@ def main():
         expect("a planted bug beside a changed line", "bugs", tree, build, "late.patch no longer fits")
         subprocess.run([plant, "--renew"], check=True)
         expect("a planted bug that does not compile", "bugs", tree, build, "edge/core/x.c:4:24: error: ")
-    with tempfile.TemporaryDirectory() as tree:
-        check_new_c_files(tree)
 
 
 if __name__ == "__main__":

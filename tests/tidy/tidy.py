@@ -2,12 +2,10 @@
 """Checks of the sources: purity of the core, banned words, files nobody builds, format, planted bugs, scripts.
 
 usage: tidy.py CHECK --source DIR --build DIR
-CHECK: purity words unbuilt headers format metrics runbooks bugs scripts clang clang_changed
-Prints each offence as `file:line: text`; exits 1 if there was any. clang runs clang-tidy on all C files, which takes
-many minutes. clang_changed runs it on those that differ from the lint base. Both need the build directory of the preset `clang`.
+CHECK: purity words unbuilt headers format metrics runbooks bugs scripts
+Prints each offence as `file:line: text`; exits 1 if there was any.
 """
 import argparse
-import concurrent.futures
 import json
 import os
 import re
@@ -15,13 +13,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-
-# Each version of clang-tidy has different checks, and the sources follow those of this version.
-CLANG_TIDY = "clang-tidy-14"
-# This file names a commit that has passed CI.
-LINT_BASE = "tests/tidy/lint_base.txt"
-# The static analyzer follows paths until it has this many states for a function. The check of all files uses the default of 225,000.
-QUICK_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=30000")]
 
 PURE_ARCHIVES = ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]
 
@@ -264,39 +255,6 @@ def check_runbooks(source, build):
         yield f"{sections[rule]}: there is no rule {rule}"
 
 
-def clang_tidy(source: str, build: str, names: list[str], *options: str) -> list[str]:
-    def findings(name: str) -> list[str]:
-        out = subprocess.run([CLANG_TIDY, "--quiet", *options, "-p", build, name], cwd=source, capture_output=True, text=True, check=False)
-        found = [line.removeprefix(source + "/") for line in out.stdout.splitlines() if re.search(r"(warning|error): ", line)]
-        return found if found or out.returncode == 0 else [f"{name}:1: clang-tidy failed: {out.stderr.strip()}"]
-
-    built = compiled(source, build)
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return [line for found in pool.map(findings, [n for n in names if n in built]) for line in found]
-
-
-def check_clang(source: str, build: str) -> list[str]:
-    return clang_tidy(source, build, tracked(source, (".c",)))
-
-
-def git(source: str, *args: str) -> list[str]:
-    return subprocess.run(["git", "-C", source, *args], stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
-
-
-def check_clang_changed(source: str, build: str) -> list[str]:
-    """Runs clang-tidy on the C files that differ from the lint base, including tests and uncommitted files."""
-    if not os.path.exists(os.path.join(source, ".git")):
-        print("skipped: this copy has no Git history, so the changed files cannot be determined", file=sys.stderr)
-        return []
-    base = os.environ.get("TOCSIN_LINT_BASE") or "".join(line.strip() for _, line in lines(source, LINT_BASE))
-    if subprocess.run(["git", "-C", source, "cat-file", "-e", base], capture_output=True, check=False).returncode != 0:
-        return [f"{LINT_BASE}:1: this clone has no commit {base}; run git fetch --unshallow, or set TOCSIN_LINT_BASE"]
-    names = git(source, "diff", "--name-only", "--diff-filter=d", base, "--", "*.c")
-    names += git(source, "ls-files", "--others", "--exclude-standard", "*.c")
-    print(f"checking {len(names)} files that differ from {base}", file=sys.stderr)
-    return clang_tidy(source, build, names, *QUICK_ANALYSIS)
-
-
 CHECKS = {n[len("check_"):]: f for n, f in globals().items() if n.startswith("check_")}
 
 
@@ -306,9 +264,6 @@ def main():
     parser.add_argument("--source", required=True)
     parser.add_argument("--build", required=True)
     args = parser.parse_args()
-    if args.check.startswith("clang") and not shutil.which(CLANG_TIDY):
-        print(f"skipped: {CLANG_TIDY} is not installed, and other versions have different checks; use Debian 12", file=sys.stderr)
-        return 0
     offences = 0
     for offence in CHECKS[args.check](os.path.abspath(args.source), os.path.abspath(args.build)):
         print(offence, flush=True)
