@@ -1,14 +1,13 @@
-# Tests upgrades from and downgrades to the released commits. The executables of the latest release are built from git, once per build
-# directory. TOCSIN_LONG=1 adds the older releases.
-set(released ${CMAKE_CURRENT_BINARY_DIR}/released)
-add_test(NAME upgrade_build COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/released.py ${released})
+# Tests upgrades from and downgrades to the released commits. The executables of the latest release are built from git, once per
+# machine. TOCSIN_LONG=1 adds the older releases.
+add_test(NAME upgrade_build COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/released.py)
 set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT 1800 FIXTURES_SETUP released SKIP_RETURN_CODE 77
                      PROCESSORS 4 COST 1000)
 
 function(tocsin_upgrade_test name file)
     add_test(NAME upgrade_${name} COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${ARGN})
     set_tests_properties(upgrade_${name} PROPERTIES LABELS upgrade TIMEOUT 1800 COST 600 FIXTURES_REQUIRED released
-        ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};RELEASED=${released}")
+        ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 endfunction()
 
 add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_stores.py)

@@ -1,10 +1,12 @@
-"""Builds the programs of the released commits, unoptimized: FOLDER/COMMIT/source is the tree, and FOLDER/COMMIT/build has the programs.
+"""Builds the programs of the released commits, unoptimized, in the cache that all clones share.
 
-usage: released.py FOLDER
+usage: released.py
 The releases come from the table in CHANGELOG.md. Builds only the latest one that has a commit, unless TOCSIN_LONG is 1.
 Exits 77, which skips the tests, if the clone lacks a commit (a shallow clone).
 """
 
+import fcntl
+import functools
 import os
 import re
 import subprocess
@@ -12,8 +14,17 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+sys.path.append(str(Path(__file__).resolve().parent.parent))
+from cache import cache_directory
+
 PROGRAMS = ["tocsin-edge", "tocsin-global", "tocsinctl"]
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
+
+
+@functools.cache
+def builds_directory() -> Path:
+    """Each compiler version has its own directory, because programs from another Debian release need other libraries."""
+    return cache_directory("releases-gcc-" + subprocess.getoutput("gcc -dumpfullversion"))
 
 
 class Release(NamedTuple):
@@ -28,17 +39,17 @@ class Release(NamedTuple):
 
     @property
     def source(self) -> str:
-        return os.path.join(os.environ["RELEASED"], self.commit, "source")
+        return os.path.join(builds_directory(), self.commit, "source")
 
     @property
     def programs(self) -> str:
-        return os.path.join(os.environ["RELEASED"], self.commit, "build")
+        return os.path.join(builds_directory(), self.commit, "build")
 
     def precedes(self, version: str) -> bool:
         return VERSIONS.index(self.version) < VERSIONS.index(version)
 
     def is_built(self) -> bool:
-        return all(os.path.exists(os.path.join(self.programs, name)) for name in PROGRAMS)
+        return os.path.exists(os.path.join(self.programs, "complete"))
 
 
 def read_table() -> list[Release]:
@@ -78,14 +89,16 @@ def build(release: Release) -> int:
     # gcc 14 miscompiles an expression in the releases' simulation code, which then crashes.
     compilers = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_CXX_COMPILER=clang++"] if subprocess.getoutput("cc -dumpversion") == "14" else []
     subprocess.run(["cmake", "-S", release.source, "-B", release.programs, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Debug", "-DBUILD_TESTING=OFF",
-                    "-DTOCSIN_WERROR=OFF", "-DCMAKE_C_FLAGS_DEBUG=-O0 -w", "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -w", *compilers],
+                    "-DTOCSIN_WERROR=OFF", "-DCMAKE_C_FLAGS_DEBUG=-O0 -w", "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -w", *compilers,
+                    "-DCMAKE_C_COMPILER_LAUNCHER=", "-DCMAKE_CXX_COMPILER_LAUNCHER="],
                    check=True, stdout=subprocess.DEVNULL)
-    return subprocess.run(["cmake", "--build", release.programs, "--target", *PROGRAMS], check=False, stdout=subprocess.DEVNULL).returncode
+    subprocess.run(["cmake", "--build", release.programs, "--target", *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
+    Path(release.programs, "complete").touch()
+    return 0
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
+    if len(sys.argv) != 1:
         sys.exit(__doc__)
-    os.environ["RELEASED"] = os.path.abspath(sys.argv[1])
-    results = {build(release) for release in RUN}
-    sys.exit(1 if results - {0, 77} else max(results))
+    fcntl.flock(os.open(builds_directory(), os.O_RDONLY), fcntl.LOCK_EX)  # Another clone may be building too.
+    sys.exit(max(build(release) for release in RUN))
