@@ -1,13 +1,43 @@
-"""Adds the daemons' logs to the report of a failed test, because other pytest processes soon delete its directory."""
+"""Reads the daemons' logs in the tests' temporary directories.
+
+A test fails if a daemon has violated an invariant. The report of a failed test includes the logs, because other pytest processes soon
+delete its directory."""
+import contextlib
+import os
+import re
+
 import pytest
 
 LOGS_MAX, LINES_MAX = 8, 40
-BASE = pytest.StashKey()
+BASE, READ_UP_TO = pytest.StashKey(), pytest.StashKey()
+# A daemon always logs its first violation, or aborts if it has sanitizers. Unlike its counter, the log survives a restart.
+VIOLATION = re.compile(rb"is in an inconsistent state|: Assertion `.*' failed")
+
+
+def new_violations(config):
+    """Returns the lines about violations that were logged since the last call."""
+    offsets, found = config.stash.setdefault(READ_UP_TO, {}), []
+    for directory, _, names in os.walk(config.stash[BASE]):
+        for path in (os.path.join(directory, name) for name in names if name.endswith(".log") or name == "log"):
+            with contextlib.suppress(FileNotFoundError), open(path, "rb") as log:
+                offset = offsets.get(path, 0)
+                log.seek(offset if offset <= os.path.getsize(path) else 0)
+                found += [f"{path}: {line.decode(errors='replace').strip()}" for line in log if VIOLATION.search(line)]
+                offsets[path] = log.tell()
+    return found
 
 
 @pytest.fixture(scope="session", autouse=True)
 def remember_base_directory(request, tmp_path_factory):
     request.config.stash[BASE] = tmp_path_factory.getbasetemp()
+    yield
+    assert not (found := new_violations(request.config)), "\n".join(found)  # Daemons that several tests share have now stopped.
+
+
+@pytest.fixture(autouse=True)
+def require_invariants(request):
+    yield
+    assert not (found := new_violations(request.config)), "\n".join(found)
 
 
 @pytest.hookimpl(hookwrapper=True)

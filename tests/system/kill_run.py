@@ -15,7 +15,7 @@ sys.path.insert(0, os.path.join(HERE, "../../deploy/lib"))
 sys.path.insert(0, HERE)
 
 import check_history  # noqa: E402
-from cluster import HOST, Cluster, Receiver, free_port_base, wait_for  # noqa: E402
+from cluster import HOST, PASSWORD, USER, Cluster, Receiver, free_port_base, request, wait_for  # noqa: E402
 
 SITES = {"fra1": ["e1", "e2"], "ams1": ["e1"]}
 GLOBALS = ["g1", "g2"]
@@ -306,6 +306,18 @@ class KillRun:
         print(f"quiet after {time.monotonic() - began:.1f} s", flush=True)
         for node in GLOBALS:
             self.record.add(kind="state", node=node, incidents=self.incidents_of(node, "") or [], at=time.time())
+        assert not (violations := self.invariant_violations()), violations
+
+    def invariant_violations(self):
+        """The counters of violated invariants that are not zero."""
+        found = []
+        for name in self.cluster.processes:
+            status, text = request(self.cluster.url(name) + "/metrics", user=f"{USER}:{PASSWORD}")
+            assert status == 200, (name, status)
+            counts = re.findall(r"^tocsin_\w+_invariant_violations_total (\d+)$", text, re.MULTILINE)
+            assert counts or name not in GLOBALS  # An edge has the counter only if it has standby steps.
+            found += [f"{name} has violated {count} invariants" for count in counts if count != "0"]
+        return found
 
     def check(self):
         faults, facts = check_history.check(check_history.load(self.cluster.path("history.jsonl")),
