@@ -12,11 +12,11 @@ import textwrap
 from pathlib import Path
 
 import pytest
-from test_budget import BUDGETS, DOCS, SECTIONS
+from test_navigation import DOCS, SECTIONS
 
 PROGRAMS = Path(os.environ["TOCSINCTL"]).parent
 PROGRAM = "(?:tocsinctl|tocsin-edge|tocsin-global)"
-GUIDES = ["../README.md", *(name for title in BUDGETS for name in SECTIONS[title])]
+GUIDES = ["../README.md", *(name for title in SECTIONS if title != "Reference" for name in SECTIONS[title])]
 
 
 @functools.cache
