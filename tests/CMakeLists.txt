@@ -3,7 +3,7 @@
 # PROCESSORS limits how many tests run at a time: a CPU-bound test counts as 2, and a test that mostly waits counts as 1 (the default).
 # Tests with a higher COST start earlier, so that short tests can fill the gaps that waiting tests leave.
 add_custom_target(unit_tests)
-# tests/run runs the simulator and the benchmarks of the release build at idle priority, so they may have to wait for all other tests.
+# tests/run runs the tests that need only CPU time at idle priority, so they may have to wait for all other tests.
 set(TOCSIN_IDLE_TIMEOUT 4500)
 
 add_subdirectory(bench)
@@ -42,8 +42,11 @@ function(tocsin_unit_tests directory)
         add_executable(${target} ${source})
         add_dependencies(unit_${directory} ${target})
         target_link_libraries(${target} PRIVATE test_lib ${ARGN})
-        # Optimizing a test's own code takes longer than running it.
-        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og -fno-var-tracking>)
+        # Optimizing a test's own code takes longer than running it, and so does linking the libraries' debug information.
+        if(CMAKE_BUILD_TYPE STREQUAL "Release")
+            set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-O0;-g0;-U_FORTIFY_SOURCE")
+            target_link_options(${target} PRIVATE LINKER:--strip-debug)
+        endif()
         add_test(NAME ${target} COMMAND ${target})
         set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT 1800 PROCESSORS 2)
     endforeach()
