@@ -44,5 +44,5 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Release
     target_link_libraries(bench_global_counted PRIVATE global_core_counted)
     add_dependencies(unit_tests bench_global_counted)
     add_test(NAME global_growth COMMAND bench_global_counted --growth)
-    set_tests_properties(global_growth PROPERTIES LABELS unit TIMEOUT 600 PROCESSORS 2)
+    set_tests_properties(global_growth PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 endif()

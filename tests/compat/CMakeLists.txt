@@ -88,7 +88,7 @@ set_tests_properties(compat_chart PROPERTIES LABELS compat TIMEOUT 3600
     ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/chart")
 
 add_test(NAME compat_amtool
-    COMMAND ${CMAKE_SOURCE_DIR}/tests/unsanitized python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_amtool.py)
+    COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_amtool.py)
 set_tests_properties(compat_amtool PROPERTIES LABELS compat TIMEOUT 900
     ENVIRONMENT "TOCSINCTL=$<TARGET_FILE:tocsinctl>;PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 

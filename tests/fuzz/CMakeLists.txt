@@ -13,7 +13,7 @@ function(tocsin_fuzz name)
         target_sources(${target} PRIVATE replay_main.c)
         add_test(NAME ${target} COMMAND ${target} ${corpus})
     endif()
-    set_tests_properties(${target} PROPERTIES LABELS fuzz TIMEOUT 120 PROCESSORS 2)
+    set_tests_properties(${target} PROPERTIES LABELS fuzz TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 endfunction()
 
 tocsin_fuzz(json base)

@@ -6,7 +6,7 @@ list(FILTER scenarios EXCLUDE REGEX "CMakeLists")
 foreach(file IN LISTS scenarios)
     get_filename_component(name ${file} NAME_WE)
     add_test(NAME scenario_${name} COMMAND scenario ${file})
-    set_tests_properties(scenario_${name} PROPERTIES LABELS scenario TIMEOUT 120 PROCESSORS 2)
+    set_tests_properties(scenario_${name} PROPERTIES LABELS scenario TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 endforeach()
 
 # A simulated week takes too long under sanitizers, so only the release build runs it.

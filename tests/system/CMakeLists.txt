@@ -16,22 +16,11 @@ target_link_libraries(quiet_week PRIVATE sim_lib)
 add_executable(copy_history copy_history.c)
 target_link_libraries(copy_history PRIVATE global_io)
 
-# Even tests/run --full runs these tests of the web interface, the CLI and the import with the release build. README.md names the tests
-# that cover the same code under sanitizers.
-set(unsanitized
-    audit_and_reports digest_web edge_web frame incident list login_view many_alerts schedule_views sso_browser web_files web_links
-    web_login web_presence web_proxy web_teams web_views outage_views
-    check_config config_schema init manuals plan terminal_tables tocsinctl_am tutorial
-    import_failures import_schedules import_schemas)
-
 # Registers test_<stem>.py, a pytest file that runs the built executables, as one ctest test. The optional second argument is the
 # subdirectory that contains the file.
 function(tocsin_pytest stem)
-    if(stem IN_LIST unsanitized)
-        set(launcher ${CMAKE_SOURCE_DIR}/tests/unsanitized)
-    endif()
     add_test(NAME system_${stem}
-        COMMAND ${launcher} python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN}/test_${stem}.py)
+        COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN}/test_${stem}.py)
     set_tests_properties(system_${stem} PROPERTIES LABELS system TIMEOUT 900 COST 100
         ENVIRONMENT "TOCSINCTL=$<TARGET_FILE:tocsinctl>;PROGRAMS=${CMAKE_BINARY_DIR};CRASHVFS=$<TARGET_FILE:crashvfs>;FETCHED=${CMAKE_BINARY_DIR}/tests/system/debian")
 endfunction()
@@ -155,9 +144,7 @@ set_tests_properties(system_web_views system_outages system_openapi system_permi
     system_digests system_mesh_netns system_reports PROPERTIES COST 500)
 set_tests_properties(system_mesh_netns system_cuts PROPERTIES TIMEOUT 1800 SKIP_REGULAR_EXPRESSION "network namespaces need root: ")
 
-# These tests measure the timing of daemons under load, so no other test may run at the same time. tests/run runs the tests with
-# the label `serial` while it builds the other tests at idle priority, so it lists the targets that they need. The timeout allows for the
-# long variant (TOCSIN_LONG=1).
+# These tests put daemons under load, so they run one at a time. The timeout allows for the long variant (TOCSIN_LONG=1).
 foreach(stem IN ITEMS kill people power_failure mesh_hierarchy mesh_once mesh_ends)
     tocsin_pytest(${stem})
     set_tests_properties(system_${stem} PROPERTIES TIMEOUT 5400 RUN_SERIAL TRUE LABELS "system;serial")

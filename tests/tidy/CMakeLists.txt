@@ -3,28 +3,28 @@
 foreach(check IN ITEMS purity words unbuilt headers format metrics runbooks bugs scripts)
     add_test(NAME tidy_${check}
         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${check} --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})
-    set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT 300 PROCESSORS 2)
+    set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 endforeach()
 add_test(NAME tidy_layers COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/layers.py --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})
 add_test(NAME tidy_layers_can_fail COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_layers.py)
 add_test(NAME tidy_shell COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint.py shell --source ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_lint_can_fail COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
-set_tests_properties(tidy_layers tidy_layers_can_fail tidy_shell tidy_lint_can_fail PROPERTIES LABELS tidy TIMEOUT 300 PROCESSORS 2)
+set_tests_properties(tidy_layers tidy_layers_can_fail tidy_shell tidy_lint_can_fail PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_decide COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/decide.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(tidy_endpoints tidy_oracle tidy_decide PROPERTIES LABELS tidy TIMEOUT 60)
+set_tests_properties(tidy_endpoints tidy_oracle tidy_decide PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 add_test(NAME tidy_lto COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lto.py ${CMAKE_BINARY_DIR})
-set_tests_properties(tidy_lto PROPERTIES LABELS tidy TIMEOUT 300)
+set_tests_properties(tidy_lto PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 add_test(NAME tidy_ansible COMMAND ansible-lint --nocolor --strict --project-dir . rollout.yml renew.yml roles/tocsin
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/ansible)
-set_tests_properties(tidy_ansible PROPERTIES LABELS tidy TIMEOUT 300
+set_tests_properties(tidy_ansible PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT}
     ENVIRONMENT "LC_ALL=C.UTF-8;XDG_CACHE_HOME=${CMAKE_CURRENT_BINARY_DIR}/cache;ANSIBLE_HOME=${CMAKE_CURRENT_BINARY_DIR}/ansible")
 add_test(NAME tidy_can_fail COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tidy.py)
-set_tests_properties(tidy_can_fail PROPERTIES LABELS tidy TIMEOUT 120 PROCESSORS 2)
+set_tests_properties(tidy_can_fail PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 
 set(tools ${CMAKE_CURRENT_BINARY_DIR}/tools)
 add_test(NAME tidy_tools COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools ${tools})
-set_tests_properties(tidy_tools PROPERTIES LABELS tidy TIMEOUT 900 FIXTURES_SETUP tools)
+set_tests_properties(tidy_tools PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} FIXTURES_SETUP tools)
 set_tests_properties(tidy_format tidy_scripts tidy_can_fail PROPERTIES FIXTURES_REQUIRED tools
     ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:${tools}/bin")

@@ -1,7 +1,7 @@
 # Tests upgrades from and downgrades to the released commits. The executables of the latest release are built from git, once per
 # machine. TOCSIN_LONG=1 adds the older releases.
 add_test(NAME upgrade_build COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/released.py)
-set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT 1800 FIXTURES_SETUP released SKIP_RETURN_CODE 77
+set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT ${TOCSIN_IDLE_TIMEOUT} FIXTURES_SETUP released SKIP_RETURN_CODE 77
                      PROCESSORS 4 COST 1000)
 
 function(tocsin_upgrade_test name file)

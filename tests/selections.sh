@@ -1,0 +1,40 @@
+# Regular expressions that select tests by name, for tests/run. README.md explains the tiers and the lanes.
+# shellcheck disable=SC2034
+
+# named PREFIX NAME…: Prints an expression for the tests PREFIX_NAME. It has no parentheses, because ctest allows only nine pairs.
+named() {
+    local name ret=
+    for name in "${@:2}"; do
+        ret+="|^$1_$name\$"
+    done
+    echo "${ret#|}"
+}
+
+# These tests use no real clock, so they can run at idle priority while the others wait for timers. The timelines are sim_oracle_*.
+PURE_UNIT=$(named unit 'base_.*' 'core_.*' 'edge_.*' 'global_[^i].*' 'global_i[^o].*')
+OTHER_UNIT=$(named unit 'io_.*' 'global_io_.*' 'daemon_.*' 'cli_.*')
+QUICK_SIM="^scenario_|$(named sim 'oracle_.*' 'cuts_[0-9]+' verdicts)"
+
+# These tests run the programs.
+PROGRAM_TESTS='^system_|^compat_|^upgrade_|^docs_'
+
+QUICK_SYSTEM=$(named system daemon durable peers receivers lone_global fast_failover standby incident_acts manual_incidents phone \
+    calendar heartbeats digest_web global_inhibition backup roles team_files sender_api import_accounts incident tutorial)
+
+# The full tier runs these with sanitizers, because they reach the most I/O code, or feed outside data to a parser.
+SANITIZED=$(named system daemon life web followed_files identity pki_renew logins sso_provider_faults \
+    durable kill disk_full disk_slow store_files backup history postgres_operations \
+    peers global_mesh relay standby incident_acts \
+    receivers receivers_http receivers_limits injection mail xoauth2 http2 idle_connections socket_mode chat_buttons phone \
+    sender_api tocsinctl import_accounts)
+SANITIZED+="|$(named compat events template_conformance gossip_records gossip_conformance)|$(named upgrade stores)"
+
+# These keep a processor busy, most of them with a browser or with many short commands. Only a few run at a time.
+BUSY=$(named system incident list frame web_teams schedule_views audit_and_reports digest_web edge_web many_alerts web_links web_login \
+    web_proxy web_views login_view sso_browser daily_views editor_forms link_page personal_tasks postmortem profiles \
+    tocsinctl tocsinctl_am terminal_tables check_config config_schema manuals openapi permission_matrix injection receivers_limits \
+    storm digests_scale monitoring reports plan postgres import_schedules import_accounts ansible_files '.*_install')
+BUSY+="|$(named compat config_conformance amtool chart cron schedules)|^docs_"
+
+# Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only idle work may run beside this test.
+ALONE=$(named compat rolling)
