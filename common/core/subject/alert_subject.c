@@ -120,17 +120,21 @@ static void add_label(struct alert_subject *s, const struct label *l, bool is_ow
     add_value(s, (struct subject_value){l, l->value, UNMENTIONED, is_own});
 }
 
-/* A digit or a truth value matches by chance unless it follows its name, as in "shard 3". A word of
- * the alert's name is in the prose anyway. */
+/* A digit, a truth value or a word of the alert's name matches by chance, unless it follows the
+ * name of its label, as in "shard 3". A word also counts as a part of a path, as in "shop/queue".
+ */
 static bool is_coincidence(const struct alert_subject *s, const struct subject_value *value,
                            struct str prose)
 {
     struct str name = str_sub(labels_get(s->labels, STR("alertname")), 0, VALUE_BYTES_SHOWN);
+    struct str before = str_trim(str_sub(prose, 0, value->position));
 
+    if (str_ends_nocase(before, value->label->name))
+        return false;
     if ((value->text.n == 1 && needs_name(value->text)) ||
         STR_IS_ONE_OF(value->text, "true", "false"))
-        return !str_ends_nocase(str_trim(str_sub(prose, 0, value->position)), value->label->name);
-    return words_in_identifier(name, value->text);
+        return true;
+    return !str_ends(before, STR("/")) && words_in_identifier(name, value->text);
 }
 
 static void add_mentioned(struct alert_subject *s, struct labels annotations, struct peers peers)

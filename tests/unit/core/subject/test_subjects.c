@@ -49,6 +49,8 @@ static void the_subject_has_the_mentioned_and_the_distinguishing_values(void **s
         {"a=v5;b=v4;c=v3;d=v2;e=v1|summary=v1 v2 v3 v4 v5", "v1, v2, v3, v4"},
         {"shard=3;tier=5;paid=true|summary=Shard 3 has 5 true errors", "shard 3"},
         {"alertname=LoadBalancerDown;a=load-balancer;b=lance|summary=load-balancer lance", "lance"},
+        {"alertname=QueueFull;a=shop;b=queue|summary=shop/queue is full", "shop, queue"},
+        {"alertname=BackupFailed;kind=backup|summary=Job of kind backup", "backup"},
         {"severity=high;team=db|summary=db load is high", ""},
         {"instance=db1:9100|summary=db1 is down", "db1"},
         {"instance=db1:1|summary=db1\ninstance=db1:2|summary=db1", "db1:1, db1:2"},
