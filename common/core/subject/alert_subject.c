@@ -180,6 +180,16 @@ static const struct label *find_instance(const struct alert_subject *s)
     return NULL;
 }
 
+/* A disk, a database or an interface cannot be found without its host. A Kubernetes object can. */
+static bool lacks_host(const struct alert_subject *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        if (STR_IS_ONE_OF(s->v[i].label->name, "host", "hostname", "pod", "node"))
+            return false;
+    }
+    return labels_get(s->labels, STR("namespace")).n == 0;
+}
+
 static bool is_distinct_from(const struct alert_subject *s, const struct notice_alert *peer)
 {
     for (size_t i = 0; i < s->n; i++) {
@@ -217,8 +227,8 @@ const struct alert_subject *alert_subject_find(struct arena *a, const struct not
     const struct label *instance = find_instance(s);
     bool is_own = instance != NULL && differs(instance, compared);
 
-    if (instance != NULL &&
-        (!s->names_an_object || (is_own && !is_scrape_address(s, instance->value))))
+    if (instance != NULL && (!s->names_an_object ||
+                             ((is_own || lacks_host(s)) && !is_scrape_address(s, instance->value))))
         add_label(s, instance, is_own);
     for (size_t i = 0; i < compared.n; i++) {
         if (&peers[i] != alert)
