@@ -124,13 +124,16 @@ static bool has_shared_text(const struct notice *n)
 static struct str with_subject(struct arena *a, struct str text, const struct alert_subject *s,
                                enum subject_part part, struct str title)
 {
-    struct str shown = notice_full_title(a, title, first_runes(text, DESCRIPTION_RUNES));
+    struct str shown = notice_full_title(a, title, first_runes(text, EXCERPT_RUNES));
     struct str subject = alert_subject_labeled(a, s, part, shown);
     bool has_period = str_ends(text, STR(".")) && !str_ends(text, STR(".."));
     struct buf b = BUF_EMPTY;
 
     if (subject.n == 0)
         return text;
+    /* A call or a text message may lose the end of a long text. */
+    if (first_runes(text, EXCERPT_RUNES).n < text.n)
+        return arena_fmt(a, STR_FMT ": " STR_FMT, STR_ARG(subject), STR_ARG(text));
     buf_add_str(&b, str_sub(text, 0, text.n - has_period));
     if (str_ends(buf_str(&b), STR(")")))
         buf_add_fmt(&b, ": " STR_FMT, STR_ARG(subject));

@@ -135,6 +135,15 @@ static void a_summary_is_followed_by_the_values_that_it_lacks(void **state UNUSE
     }
 }
 
+static void the_subject_precedes_a_long_text(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct notice n = parse_alerts(a, arena_fmt(a, "instance=db1|description=%0700d on db1", 0).p);
+
+    n.page = &(struct notice_page){.title = STR("Broken")};
+    assert_str_eq(page_wording_of(a, &n).alerts[0].entry, arena_fmt(a, "db1: %0700d on db1", 0).p);
+}
+
 static void messages_name_the_namespace_and_pods_instead_of_their_exporter(void **state UNUSED)
 {
     static const struct {
@@ -196,6 +205,7 @@ int main(void)
         cmocka_unit_test(a_long_value_keeps_both_ends),
         cmocka_unit_test(a_title_names_an_exporter_only_if_it_may_be_the_problem),
         cmocka_unit_test(a_summary_is_followed_by_the_values_that_it_lacks),
+        cmocka_unit_test(the_subject_precedes_a_long_text),
         cmocka_unit_test(messages_name_the_namespace_and_pods_instead_of_their_exporter),
     };
 
