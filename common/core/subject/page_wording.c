@@ -200,11 +200,12 @@ struct page_wording page_wording_of(struct arena *a, const struct notice *n)
                              .shared_text = STR_EMPTY,
                              .description = STR_EMPTY,
                              .alerts_n = s.n};
-    bool is_firing = n->page->event == NOTICE_PAGE || n->page->event == NOTICE_REOPENED;
+    /* Other follow-ups can overwrite a page in a chat while its list is still needed. */
+    bool is_brief = n->page->event == NOTICE_RESOLVED || n->page->event == NOTICE_REPLACED;
 
     if (s.n == 0)
         return w;
-    if (!is_firing && s.n > FOLLOWUP_ALERTS)
+    if (is_brief && s.n > FOLLOWUP_ALERTS)
         w.alerts_n = FOLLOWUP_ALERTS;
     for (size_t i = 0; i < w.alerts_n; i++) {
         w.alerts[i].text = text_of(a, &n->alerts[i], n->page->title);

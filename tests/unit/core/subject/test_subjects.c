@@ -144,6 +144,20 @@ static void the_subject_precedes_a_long_text(void **state UNUSED)
     assert_str_eq(page_wording_of(a, &n).alerts[0].entry, arena_fmt(a, "db1: %0700d on db1", 0).p);
 }
 
+static void a_followup_lists_the_alerts_of_its_page_until_they_resolve(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct notice n = parse_alerts(a, "instance=db1\ninstance=db2\ninstance=db3");
+    struct notice_page page = {.title = STR("Broken"), .event = NOTICE_ACKNOWLEDGED};
+
+    n.page = &page;
+    assert_int_equal(page_wording_of(a, &n).alerts_n, 3);
+    page.event = NOTICE_REASSIGNED;
+    assert_int_equal(page_wording_of(a, &n).alerts_n, 3);
+    page.event = NOTICE_RESOLVED;
+    assert_int_equal(page_wording_of(a, &n).alerts_n, 2);
+}
+
 static void messages_name_the_namespace_and_pods_instead_of_their_exporter(void **state UNUSED)
 {
     static const struct {
@@ -206,6 +220,7 @@ int main(void)
         cmocka_unit_test(a_title_names_an_exporter_only_if_it_may_be_the_problem),
         cmocka_unit_test(a_summary_is_followed_by_the_values_that_it_lacks),
         cmocka_unit_test(the_subject_precedes_a_long_text),
+        cmocka_unit_test(a_followup_lists_the_alerts_of_its_page_until_they_resolve),
         cmocka_unit_test(messages_name_the_namespace_and_pods_instead_of_their_exporter),
     };
 
