@@ -107,6 +107,8 @@ static void add_pageable(const struct review *v, struct standby_incident *i,
     i->firing.v[i->seen.pageable++] = f->fp;
     i->seen.oldest_pageable_mono_ms =
         min_i64(i->seen.oldest_pageable_mono_ms, standby_firing_counts_since(f));
+    i->seen.steady_pageable_mono_ms =
+        min_i64(i->seen.steady_pageable_mono_ms, c->row->chain.steady_mono_ms);
     i->seen.due_mono_ms = min_i64(i->seen.due_mono_ms, due_ms);
     i->seen.due_before_lapse |=
         max_i64(c->global.due_mono_ms, c->global.held_until_mono_ms) < v->s->lapsed_mono_ms;

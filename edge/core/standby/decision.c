@@ -79,6 +79,8 @@ const struct decide_input *standby_input(struct standby_input *ret, const struct
                     .is_suppressed = i->seen.involved > 0 && !i->seen.has_unsuppressed,
                     .are_all_new = i->is_paused,
                     .only_unnamed = i->only_unnamed,
+                    .steady = {.is_set = i->seen.pageable > 0,
+                               .since_ms = i->seen.steady_pageable_mono_ms},
                     .resumed_ms = i->is_paused ? i->pageable_mono_ms : 0,
                     .gap_ended_ms = i->reopened_mono_ms,
                     .reopened_ms = i->reopened_mono_ms},

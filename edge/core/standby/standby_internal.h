@@ -79,8 +79,9 @@ struct standby_observation {
     int64_t unacked_mono_ms; /* When a sender's acknowledgement ended, or STANDBY_LONG_AGO. */
     int64_t forced_wall_ms;  /* When a user resolved one of the firings by force, or 0. */
     int64_t oldest_mono_ms, oldest_pageable_mono_ms; /* When the oldest of these firings began. */
-    int64_t steady_mono_ms; /* Since when an alert has been firing without a gap. */
-    int64_t due_mono_ms;    /* When the global tier would page next for a pageable alert. */
+    int64_t steady_mono_ms;          /* Since when an alert has been firing without a gap. */
+    int64_t steady_pageable_mono_ms; /* The same for the pageable alerts. */
+    int64_t due_mono_ms; /* When the global tier would page next for a pageable alert. */
 };
 
 #define STANDBY_NOTHING_SEEN \
@@ -88,6 +89,7 @@ struct standby_observation {
                                   .oldest_mono_ms = TIME_NEVER, \
                                   .oldest_pageable_mono_ms = TIME_NEVER, \
                                   .steady_mono_ms = TIME_NEVER, \
+                                  .steady_pageable_mono_ms = TIME_NEVER, \
                                   .due_mono_ms = TIME_NEVER})
 
 struct standby_earlier_snooze {

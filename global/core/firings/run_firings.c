@@ -115,6 +115,54 @@ static void review_relapses(const struct global *g, struct incident *i)
     }
 }
 
+/* ---- firings that outlast the spacing ---- */
+
+static bool waits_for_spacing(const struct incident *i)
+{
+    const struct incident_new_alerts *last = &i->facts.shared.new_alerts;
+
+    if (last->rounds <= last->earlier_rounds)
+        return false;
+    if (incident_acked(i))
+        return last->n > 0;
+    if (i->only_unnamed.is_set || i->relapse.is_set)
+        return true;
+    return i->terminal != NULL && i->unnamed_since_mono_ms != 0;
+}
+
+/* M2: a firing counts from the last spaced page that included it. Otherwise, a page that fails
+ * would be repeated without a pause. */
+static int64_t steady_since_mono(const struct global *g, const struct incident *i,
+                                 const struct report *report)
+{
+    int64_t since_ms = report->firing.steady_mono_ms, paged_ms = i->facts.shared.new_alerts.mono_ms;
+    struct firing_set included = incident_stepped_firings(i);
+
+    if (included.omits_wall_ms != 0)
+        included.omits_wall_ms = i->facts.shared.new_alerts.wall_ms;
+    return since_ms < paged_ms && report_is_in_set(g, report, &included) ? paged_ms : since_ms;
+}
+
+static struct steady_firing find_steady(const struct global *g, const struct incident *i)
+{
+    bool is_answered = incident_acked(i);
+    int64_t since_ms = TIME_NEVER;
+    const struct report *report;
+
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (!needs_answer(report) || report->firing.steady_mono_ms >= since_ms)
+            continue;
+        if (is_answered || !named_includes(g, i, report))
+            since_ms = min_i64(since_ms, steady_since_mono(g, i, report));
+    }
+    /* A firing that has returned counts only once it is new. */
+    if (i->relapse.is_set)
+        since_ms =
+            min_i64(since_ms, i->relapse.since_ms +
+                                  max_i64(0, node_config(g)->reopen_window_ms - LASTING_FIRING_MS));
+    return (struct steady_firing){.is_set = since_ms != TIME_NEVER, .since_ms = since_ms};
+}
+
 void run_firings_review(const struct global *g, struct incident *i)
 {
     bool has_run = i->facts.shared.at.step >= 0 && !incident_acked(i);
@@ -123,6 +171,7 @@ void run_firings_review(const struct global *g, struct incident *i)
     i->relapse.is_set = false;
     if (has_run && i->terminal != NULL)
         review_relapses(g, i);
+    i->steady = waits_for_spacing(i) ? find_steady(g, i) : (struct steady_firing){.is_set = false};
 }
 
 /* ---- a run whose firings have ended ---- */

@@ -4,7 +4,7 @@
 
 #include "global/core/incident/incident.h"
 
-/* Updates `only_unnamed` and `relapse` of the incident. */
+/* Updates `only_unnamed`, `relapse` and `steady` of the incident. */
 void run_firings_review(const struct global *g, struct incident *i);
 /* Returns whether all firings of the run had ended before the current unanswered firings began,
  * while acknowledged alerts kept the incident open. */

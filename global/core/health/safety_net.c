@@ -25,6 +25,7 @@
 /* These waits come from the manual, and are deliberately not shared with the escalation code. */
 #define SPACING_MS (5 * MS_PER_MIN)
 #define SPACING_MAX_MS MS_PER_H
+#define LASTING_MS (4 * MS_PER_MIN)
 #define UNREACHED_STEP_MS (30 * MS_PER_S)
 
 struct alarm {
@@ -184,8 +185,10 @@ static int64_t longest_delay_ms(const struct policy *p)
     return ms;
 }
 
-static int64_t spacing_ms(unsigned rounds)
+static int64_t spacing_ms(const struct incident *i)
 {
+    unsigned rounds = i->facts.shared.new_alerts.rounds - i->facts.shared.new_alerts.earlier_rounds;
+
     return rounds == 0 ? 0 : min_i64(SPACING_MS << min_i64(rounds - 1, 4), SPACING_MAX_MS);
 }
 
@@ -201,9 +204,7 @@ static int64_t allowed_ms(const struct global *g, const struct incident *i)
     if (!has_accepted_page(i) && i->facts.shared.acks.n == 0)
         return ms;
     /* M2: the firing waits for the next page of the current run, or for a new run. */
-    return ms + t->last_rule_ms +
-           spacing_ms(i->facts.shared.new_alerts.rounds -
-                      i->facts.shared.new_alerts.earlier_rounds) +
+    return ms + t->last_rule_ms + min_i64(spacing_ms(i), LASTING_MS) +
            max_i64(longest_delay_ms(p), i->facts.shared.at.phase > 0
                                             ? longest_delay_ms(node_config(g)->root->policy)
                                             : 0);
@@ -224,9 +225,18 @@ static void renew_wait(struct report *report)
             (struct page_wait){.cause = hash, .step_wall_ms = i->facts.shared.step_wall_ms};
 }
 
+/* M2: an alert with gaps may have to wait for the whole spacing. */
+static int64_t allowed_for_gaps_ms(const struct global *g, const struct report *report)
+{
+    if (node_now(g).mono_ms - report->firing.steady_mono_ms >= report->page_wait.allowed_ms)
+        return 0;
+    return max_i64(0, spacing_ms(report->incident) - LASTING_MS);
+}
+
 static bool is_overdue(const struct global *g, struct report *report, bool had_alarm)
 {
     struct page_wait *w = &report->page_wait;
+    int64_t limit_ms;
 
     renew_wait(report);
     if (!needs_page(g, report)) {
@@ -239,9 +249,10 @@ static bool is_overdue(const struct global *g, struct report *report, bool had_a
         w->waited_ms += SAFETY_NET_CHECK_MS;
     /* A reload that shortens a wait does not make the page late. */
     w->allowed_ms = max_i64(w->allowed_ms, allowed_ms(g, report->incident));
+    limit_ms = w->allowed_ms + allowed_for_gaps_ms(g, report);
     if (had_alarm)
-        w->waited_ms = w->allowed_ms;
-    if (w->waited_ms < w->allowed_ms || is_paged_on_standby(g, report))
+        w->waited_ms = limit_ms;
+    if (w->waited_ms < limit_ms || is_paged_on_standby(g, report))
         return false;
     if (!was_named(g, report))
         return true;

@@ -143,6 +143,7 @@ struct incident {
     /* ---- firings/run_firings.c ---- */
     struct only_unnamed only_unnamed;
     struct relapse relapse;
+    struct steady_firing steady;
 
     /* ---- incident/timeline.c and incident/multisite_throttle.c ---- */
     struct timeline timeline;

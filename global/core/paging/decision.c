@@ -186,6 +186,7 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
     in->firings.are_all_new = i->resumed_mono_ms != 0 && named_all_are_new(g, i);
     in->firings.only_unnamed = i->only_unnamed;
     in->firings.relapse = i->relapse;
+    in->firings.steady = i->steady;
     in->firings.inhibited_until_ms = incident_outranks(i) ? 0 : i->inhibition.wait_until_mono_ms;
     in->urgency.hours_begin_ms = urgency_restart_mono(g, i, false);
     in->urgency.finished_hours_begin_ms = urgency_restart_mono(g, i, true);

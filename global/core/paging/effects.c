@@ -261,7 +261,7 @@ static bool record_fact(struct global *g, struct incident *i, const struct new_f
     if (fact->kind == FACT_STEP || fact->kind == FACT_RESET)
         incident_start_timers(g, i);
     if (fact->kind == FACT_STEP || fact->kind == FACT_SPACED_PAGE) {
-        i->only_unnamed.is_set = i->relapse.is_set = false;
+        i->only_unnamed.is_set = i->relapse.is_set = i->steady.is_set = false;
         i->unnamed_since_mono_ms = 0;
         incident_record_known_rows(i);
     }

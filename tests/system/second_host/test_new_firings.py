@@ -35,7 +35,7 @@ def test_a_run_ends_with_its_firings_beside_an_acknowledged_host(c: ThreeSteps) 
     c.fire("c")
     c.wait_until(state="acknowledged", new_alerts=1)
     assert c.incident()["next"] == ["ann"]
-    if os.environ.get("TOCSIN_LONG") == "1":  # The runs are 5 minutes apart.
+    if os.environ.get("TOCSIN_LONG") == "1":  # The page waits for 4 minutes.
         assert "c" in hosts_of(c.expect(4, "ann", "new_alerts:2", 300 + PATIENCE_S))
 
 

@@ -18,6 +18,8 @@
 #define NEW_ALERTS_WAIT_MS (30 * MS_PER_S)
 #define NEW_ALERTS_INTERVAL_MS (5 * MS_PER_MIN)
 #define NEW_ALERTS_INTERVAL_MAX_MS (60 * MS_PER_MIN)
+/* M2: an alert that has fired for this long without a certain gap does not wait for the spacing. */
+#define LASTING_FIRING_MS (4 * MS_PER_MIN)
 /* M2: alerts that resolve or are silenced together are reported one by one, and the last of them
  * must not page as an unnamed firing. */
 #define ONLY_UNNAMED_WAIT_MS (3 * MS_PER_S)

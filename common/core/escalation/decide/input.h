@@ -112,6 +112,12 @@ struct relapse {
     int64_t since_ms;
 };
 
+/* M2: of the firings that wait for the spacing, the one that has had no certain gap for longest. */
+struct steady_firing {
+    bool is_set;
+    int64_t since_ms;
+};
+
 struct decide_firings {
     bool is_resolved;
     bool is_suppressed;
@@ -124,6 +130,7 @@ struct decide_firings {
     int64_t inhibited_until_ms; /* A source may still inhibit the next step until then, or 0. */
     struct only_unnamed only_unnamed;
     struct relapse relapse;
+    struct steady_firing steady;
 };
 
 struct decide_sites {

@@ -10,6 +10,16 @@ int64_t decide_spacing_ms(unsigned runs)
     return min_i64(ms, NEW_ALERTS_INTERVAL_MAX_MS);
 }
 
+/* M2: the spacing saves pages for brief failures, and must not hide a lasting one. */
+static int64_t spacing_ends_ms(const struct run_state *in)
+{
+    const struct incident_new_alerts *last = &in->facts->new_alerts;
+    const struct steady_firing *steady = &in->firings.steady;
+    int64_t ends_ms = last->mono_ms + decide_spacing_ms(last->rounds - last->earlier_rounds);
+
+    return steady->is_set ? min_i64(ends_ms, steady->since_ms + LASTING_FIRING_MS) : ends_ms;
+}
+
 /* M2: a new firing gets time to resolve, and the pages for new firings are spaced, unless the
  * severity rose. */
 static int64_t new_firing_due_ms(const struct run_state *in, int64_t since_ms)
@@ -20,7 +30,7 @@ static int64_t new_firing_due_ms(const struct run_state *in, int64_t since_ms)
 
     if (last->rounds <= last->earlier_rounds || in->severity_rose)
         return due_ms;
-    return max_i64(due_ms, last->mono_ms + decide_spacing_ms(last->rounds - last->earlier_rounds));
+    return max_i64(due_ms, spacing_ends_ms(in));
 }
 
 static struct next_step spaced_run(const struct run_state *in, enum step_cause cause,

@@ -162,13 +162,15 @@ static void the_first_step_is_paged_when_only_unnamed_hosts_remain(void **state 
             fire(&w, HOST("a"), false);
         assert_host_pages_at(&w, "b", joined_ms + 30 * MS_PER_S);
 
-        /* Both edges keep the spacing, also after a restart, and the run keeps its place. */
+        /* Both edges keep the spacing until the host has failed for 4 minutes, also after a
+         * restart, and the run keeps its place. */
+        joined_ms = wall_ms(&w);
         fire(&w, HOST("c"), true);
         run(&w, 5 * MS_PER_S);
         fire(&w, HOST("b"), false);
         if (is_silenced)
             restart_all(&w);
-        assert_host_pages_at(&w, "c", joined_ms + 330 * MS_PER_S);
+        assert_host_pages_at(&w, "c", joined_ms + 4 * MS_PER_MIN);
         assert_host_pages_at(&w, "c", began_ms + 15 * MS_PER_MIN);
         teardown(&w);
     }

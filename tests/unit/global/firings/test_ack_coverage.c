@@ -194,8 +194,8 @@ static void a_new_alert_that_resolves_quickly_is_not_paged(void **state)
     world_clear(&w);
 }
 
-/* Each new alert fires after the previous one has been paged and acknowledged. `apart_min` lists
- * the expected minutes between consecutive pages. */
+/* Each new alert fires after the previous one has been paged and acknowledged, and has a gap every
+ * minute. `apart_min` lists the expected minutes between consecutive pages. */
 static void the_interval_between_runs_increases(void **state)
 {
     static const int64_t apart_min[] = {5, 10, 20, 40, 60, 60};
@@ -210,9 +210,12 @@ static void the_interval_between_runs_increases(void **state)
         size_t sent = w.sent.n;
 
         assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
-        SEND_ALERT(&w, ams_e1, UUID_B, .seq = seq, .fp = seq, .episode = seq);
-        for (int64_t min = 1; min < apart_min[n]; min++) {
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = seq, .fp = n + 2, .episode = seq);
+        for (int64_t min = 1; min < apart_min[n]; min++, seq += 2) {
             run(&w, MS_PER_MIN);
+            SEND_ALERT(&w, ams_e1, UUID_B, .seq = seq + 1, .fp = n + 2, .episode = seq,
+                       .state = "resolved");
+            SEND_ALERT(&w, ams_e1, UUID_B, .seq = seq + 2, .fp = n + 2, .episode = seq + 2);
             if (min % 15 == 0) /* Keep the ack from timing out. */
                 newest(&w)->facts.shared.acks.v[newest(&w)->facts.shared.acks.n - 1].at_mono_ms =
                     w.now.mono_ms;

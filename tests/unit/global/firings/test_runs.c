@@ -180,7 +180,7 @@ static void an_unnamed_firing_pages_the_primary_and_the_run_keeps_its_place(void
     fire(3);
     send_row(2, true, ",\"suppressed\":\"silence:1\"");
     world_restart(&w);
-    EXPECT(STEP_S, "ann step +30, ann step +330, cleo step +890");
+    EXPECT(STEP_S, "ann step +30, ann step +300, cleo step +890");
 }
 
 static void an_unnamed_firing_pages_the_assignee(void **state UNUSED)
@@ -209,14 +209,77 @@ static void a_missed_scrape_or_a_joint_recovery_pages_no_unnamed_firing(void **s
     EXPECT(60, "ann step +0");
 }
 
+/* Fires an alert that has a certain gap every 100 seconds. */
+static void flap(uint64_t fp, int seconds)
+{
+    fire(fp);
+    for (int n = 0; n < seconds; n += 100) {
+        run(90);
+        resolve(fp);
+        run(5);
+        fire(fp);
+        run(5);
+    }
+}
+
 static void begin_third_run(void)
 {
     begin_second_run(PLAIN, "ann");
     act("ann", "ack");
     run(10);
     fire(3);
-    EXPECT(290, "ann new_alerts:2 +300");
+    EXPECT(240, "ann new_alerts:2 +250");
     act("ann", "ack");
+}
+
+static void a_lasting_firing_does_not_wait_for_the_spacing(void **state UNUSED)
+{
+    begin_third_run();
+    fire(4);
+    run(100);
+    miss_scrape(4);
+    world_restart(&w);
+    EXPECT(120, "ann new_alerts:3 +240");
+    act("ann", "ack");
+    fire(5);
+    run(230);
+    fire(6);
+    resolve(5);
+    EXPECT(240, "ann new_alerts:4 +470");
+}
+
+static void a_firing_also_lasts_while_it_is_silenced(void **state UNUSED)
+{
+    begin_second_run(PLAIN, "ann");
+    act("ann", "ack");
+    fire(3);
+    fire(4);
+    send_row(4, true, ",\"suppressed\":\"silence:1\"");
+    EXPECT(250, "ann new_alerts:2 +240");
+    act("ann", "ack");
+    run(10);
+    send_row(4, true, "");
+    EXPECT(30, "ann new_alerts:3 +40");
+}
+
+static void a_lasting_firing_follows_a_finished_run(void **state UNUSED)
+{
+    begin(STOPS "steps: [" STEP("ann") "]");
+    run(10);
+    fire(2);
+    EXPECT(40, "ann step +0, ann step +40");
+    fire(3);
+    EXPECT(STEP_S, "ann step +240");
+}
+
+static void a_rejected_page_for_a_lasting_firing_is_not_repeated_immediately(void **state UNUSED)
+{
+    begin(PLAIN);
+    EXPECT(10, "ann step +0");
+    provider_status = 401;
+    fire(2);
+    resolve(1);
+    EXPECT(600, "ann step +30, ann step +270, ann step +510");
 }
 
 static void the_spacing_starts_again_after_the_resolved_notification(void **state UNUSED)
@@ -236,12 +299,12 @@ static void the_spacing_starts_again_after_the_resolved_notification(void **stat
 static void the_spacing_starts_again_after_an_hour_without_a_new_firing(void **state UNUSED)
 {
     begin_third_run();
-    EXPECT(3310, "");
+    EXPECT(3360, "");
     fire(4);
     EXPECT(30, "ann new_alerts:3 +30");
     act("ann", "ack");
-    fire(5);
-    EXPECT(300, "ann new_alerts:4 +300");
+    flap(5, 300);
+    EXPECT(0, "ann new_alerts:4 +300");
 }
 
 static void a_brief_new_firing_keeps_the_spacing(void **state UNUSED)
@@ -255,8 +318,8 @@ static void a_brief_new_firing_keeps_the_spacing(void **state UNUSED)
     fire(4);
     EXPECT(30, "ann new_alerts:3 +30");
     act("ann", "ack");
-    fire(5);
-    EXPECT(1200, "ann new_alerts:4 +1200");
+    flap(5, 1200);
+    EXPECT(0, "ann new_alerts:4 +1200");
 }
 
 static void a_firing_that_returns_and_lasts_follows_a_finished_run(void **state UNUSED)
@@ -392,6 +455,11 @@ int main(void)
                                   teardown),
         cmocka_unit_test_teardown(an_unnamed_firing_pages_the_assignee, teardown),
         cmocka_unit_test_teardown(a_missed_scrape_or_a_joint_recovery_pages_no_unnamed_firing,
+                                  teardown),
+        cmocka_unit_test_teardown(a_lasting_firing_does_not_wait_for_the_spacing, teardown),
+        cmocka_unit_test_teardown(a_firing_also_lasts_while_it_is_silenced, teardown),
+        cmocka_unit_test_teardown(a_lasting_firing_follows_a_finished_run, teardown),
+        cmocka_unit_test_teardown(a_rejected_page_for_a_lasting_firing_is_not_repeated_immediately,
                                   teardown),
         cmocka_unit_test_teardown(the_spacing_starts_again_after_the_resolved_notification,
                                   teardown),

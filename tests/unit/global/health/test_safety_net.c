@@ -147,11 +147,41 @@ static void the_spacing_of_new_alerts_raises_no_alarm(void **state UNUSED)
                 assert_true(minutes < 65);
                 run(&w, DUTY, 1);
             }
+            run(&w, DUTY, 1); /* The page would include an alert that follows within a second. */
             if (answers)
                 (void)incident_request(&w, i, "ack", "{}");
             fire(&w, n + 1);
         }
         assert_int_equal(alarms(&w), 0);
+        world_clear(&w);
+    }
+}
+
+static void the_spacing_excuses_only_an_alert_with_gaps(void **state UNUSED)
+{
+    for (int has_gaps = 0; has_gaps < 2; has_gaps++) {
+        struct world w;
+        struct incident *i = start(&w, ONE_PAGE);
+
+        for (uint64_t n = 2; n <= 7; n++) {
+            run(&w, DUTY, 5);
+            (void)incident_request(&w, i, "ack", "{}");
+            fire(&w, n);
+        }
+        for (uint64_t n = 0; n < 20; n++) {
+            if (has_gaps) {
+                uint64_t seq = 8 + 2 * n;
+
+                SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq, .episode = seq - 1, .fp = 7,
+                           .state = "resolved");
+                SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq + 1, .fp = 7);
+            } else { /* Keep the escalation code from paging. */
+                i->facts.shared.new_alerts.since_mono_ms = w.now.mono_ms + MS_PER_H;
+            }
+            run(&w, DUTY, 2);
+        }
+        assert_int_equal(pages_to(&w, "http://pager/"), 6);
+        assert_int_equal(alarms(&w), !has_gaps);
         world_clear(&w);
     }
 }
@@ -217,6 +247,7 @@ int main(void)
         cmocka_unit_test(the_root_team_is_paged_until_the_alert_is),
         cmocka_unit_test(configured_waits_raise_no_alarm),
         cmocka_unit_test(the_spacing_of_new_alerts_raises_no_alarm),
+        cmocka_unit_test(the_spacing_excuses_only_an_alert_with_gaps),
         cmocka_unit_test(the_wait_begins_when_a_suppression_ends),
         cmocka_unit_test(only_complete_facts_show_that_a_page_left_out_an_alert),
         cmocka_unit_test(a_storm_raises_few_alarms_and_is_counted_in_full)};

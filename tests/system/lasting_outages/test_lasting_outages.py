@@ -1,0 +1,40 @@
+"""A lasting outage reaches the engineer on call, whatever has happened in its incident before (rules M2, M4 and M5)."""
+import datetime
+import os
+import signal
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from one_phone import hosts_of
+from three_steps import SHORT_WAIT, ThreeSteps, steps
+
+
+class Team(ThreeSteps):
+    def skip(self, minutes: int) -> None:
+        """Restarts all nodes with their clocks set ahead."""
+        for name in list(self.processes):
+            self.kill(name, signal.SIGTERM)
+        self.environment |= {"LD_PRELOAD": os.environ["CLOCK_SHIFT"], "CLOCK_SHIFT_SECONDS": str(60 * minutes),
+                             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        self.start_all()
+
+
+@pytest.fixture(name="c")
+def make_team(tmp_path: Path) -> Iterator[Team]:
+    with closing(Team(tmp_path)) as c:
+        c.launch()
+        yield c
+
+
+def test_a_lasting_outage_does_not_wait_for_the_spacing(c: Team) -> None:
+    c.use_link(c.begin_second_run(), "ack")
+    before = datetime.datetime.now(datetime.UTC)
+    c.fire("c")
+    c.wait_until(state="acknowledged", new_alerts=1)
+    counts_from = datetime.datetime.fromisoformat(c.incident()["next_step_at"]) - datetime.timedelta(minutes=4)
+    rounding = datetime.timedelta(seconds=1)
+    assert before - rounding <= counts_from <= datetime.datetime.now(datetime.UTC) + rounding
+    c.skip(minutes=4)
+    assert "c" in hosts_of(c.expect(3, "ann", "new_alerts:2"))
