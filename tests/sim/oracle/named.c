@@ -14,6 +14,7 @@ enum {
     NEW_ALERTS_WAIT_S = 30,
     NEW_ALERTS_INTERVAL_S = 300,
     NEW_ALERTS_INTERVAL_MAX_S = 3600,
+    LASTING_S = 240,
     INHIBITION_LINGERS_S = 60,
     UNCONFIRMED_MAX_S = 600,
 };
@@ -409,6 +410,13 @@ static int allowed_wait(const struct checker *c, enum tier tier)
            (org->digests ? DIGEST_S : 0);
 }
 
+/* M2: A firing waits for the spacing only until it has lasted for 4 minutes without a gap. */
+static bool waits_for_spacing(const struct checker *c, const struct firing *f)
+{
+    return is_spaced(c) && c->now < c->is.spaced_at + c->is.spacing &&
+           c->now < max_i64(f->began, f->returned_at) + LASTING_S;
+}
+
 static void judge_firing(struct checker *c, int alert)
 {
     struct firing *f = &c->firings[alert];
@@ -420,9 +428,7 @@ static void judge_firing(struct checker *c, int alert)
     f->tier_since = tier == f->tier ? f->tier_since : c->now;
     f->tier = tier;
     f->is_waiting = is_owed && tier != NO_TIER && HAS(c->reports->at[c->now].firing, alert);
-    f->waited = is_owed && (!is_spaced(c) || c->now >= c->is.spaced_at + c->is.spacing)
-                    ? f->waited + f->is_waiting
-                    : 0;
+    f->waited = is_owed && !waits_for_spacing(c, f) ? f->waited + f->is_waiting : 0;
     f->has_failed = f->is_waiting && f->waited > allowed_wait(c, tier) + GRACE_S &&
                     c->now - f->tier_since > SETTLE_S;
     if (f->has_failed)

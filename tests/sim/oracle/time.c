@@ -457,7 +457,7 @@ void promise_spaced_run(struct watch *w, const char *check, unsigned levels)
     promise_step(w, PAGED, check, levels, w->now);
     w->step.wait = new_firing_wait(w);
     w->step.wait_step = 0;
-    w->step.due = (int)max_i64(w->now + w->step.wait, w->new_alerts_at + w->new_alerts_interval);
+    w->step.due = w->step.spaced_until = w->now + w->step.wait; /* follow_spacing() extends it. */
 }
 
 int first_start(const struct watch *w, unsigned alerts)
@@ -525,7 +525,7 @@ static void follow_acknowledgement(struct watch *w)
 
         if (w->step.check != NULL &&
             (w->step.due <= w->now ||
-             (waited && w->new_alerts_at + w->new_alerts_interval <= w->now)))
+             (waited && spacing_ends(w, w->audible & ~w->covered) <= w->now)))
             allow_page(w, w->next);
         count_unsent_run(w);
         end_answer(w, w->covered);

@@ -1,6 +1,34 @@
 /* M2: Follows the firings that no page has named in an unanswered incident. */
 #include "tests/sim/oracle/watch.h"
 
+int spacing_ends(const struct watch *w, unsigned alerts)
+{
+    int ends = w->new_alerts_at + w->new_alerts_interval;
+
+    EACH_IN (alerts, a) {
+        int since = (int)max_i64(w->firing_began[a], w->returned_at[a]);
+
+        if (HAS(w->history[w->new_alerts_at].audible, a))
+            since = (int)max_i64(since, w->new_alerts_at);
+        ends = (int)min_i64(ends, since + LASTING_S);
+    }
+    return ends;
+}
+
+/* M2: The end of the spacing moves as the waiting firings come and go. */
+static void follow_spacing(struct watch *w)
+{
+    struct promise *p = &w->step;
+    int ends = spacing_ends(w, w->audible & ~(w->ack != NULL ? w->covered : w->named));
+
+    if (p->check == NULL || p->spaced_until == 0)
+        return;
+    if (p->due == p->spaced_until && ends < p->due)
+        p->due = (int)max_i64(w->now, p->made + p->wait);
+    p->due = (int)max_i64(p->due, ends);
+    p->spaced_until = ends;
+}
+
 /* Returns the firings that came back from a gap after the run's last step, and have lasted since.
  */
 static unsigned relapsed_alerts(const struct watch *w, int last_step)
@@ -104,8 +132,8 @@ static void follow_stranded(struct watch *w)
 {
     unsigned alerts = stranded_alerts(w);
     struct promise *p = &w->extra_page;
-    int due = (int)max_i64(unsuppressed_since(w, alerts) + new_firing_wait(w),
-                           w->new_alerts_at + w->new_alerts_interval);
+    int due =
+        (int)max_i64(unsuppressed_since(w, alerts) + new_firing_wait(w), spacing_ends(w, alerts));
 
     if (alerts == 0) {
         /* The page may already be waiting for a digest. */
@@ -133,6 +161,7 @@ static void follow_stranded(struct watch *w)
 void follow_unnamed(struct watch *w)
 {
     follow_finished_run(w);
+    follow_spacing(w);
     follow_stranded(w);
 }
 

@@ -12,6 +12,7 @@ enum {
     DIGEST_S = 60,
     NOTICE_DUE_S = 15,
     NEW_ALERTS_WAIT_S = 30,
+    LASTING_S = 240,
     UNCONFIRMED_MAX_S = 600,
 };
 
@@ -29,6 +30,7 @@ struct promise {
     unsigned senders;
     int made, due;
     int wait;          /* A designed wait that begins when the sender knows of the cause. */
+    int spaced_until;  /* M2: The end of the spacing that `due` includes, or 0. */
     int wait_step;     /* The delay of a `wait` step that precedes the message. */
     bool is_optional;  /* The message is allowed, but not owed. */
     bool is_requested; /* The message is for an added responder, whom nothing else stops. */
@@ -189,6 +191,8 @@ enum level first_level(const struct watch *w);
 bool is_removed(const struct watch *w, int user);
 
 /* unnamed.c */
+/* M2: Returns when these firings stop waiting for the spacing, unless they have a gap. */
+int spacing_ends(const struct watch *w, unsigned alerts);
 void follow_unnamed(struct watch *w);
 /* Keeps `extra_page` if the message is that page, and returns whether it is. */
 bool take_extra_page(struct watch *w, const struct message *m);
