@@ -50,10 +50,17 @@ def test_an_absent_acknowledger_is_not_paged_first(c: ThreeSteps) -> None:
     wait_for("bob's page", PATIENCE_S, lambda: [p for p in c.pages() if p["tocsin"]["target"] == "bob/hook"])
 
 
+def test_the_backup_follows_one_page_to_the_acknowledger(c: ThreeSteps) -> None:
+    c.begin_second_run()
+    assert c.incident()["next"] == ["bob"]
+    c.configure([SHORT_WAIT, *steps("1s", "1h")])
+    c.expect(3, "bob", "step")
+
+
 def test_a_shift_change_ends_the_wait_for_the_acknowledger(c: ThreeSteps) -> None:
     c.begin_second_run()
     c.post("/api/v1/schedules/day/overrides", user="sam", until=hours_from_now(24))
-    c.expect(3, "sam", "new_alerts:1")
+    c.expect(3, "sam", "shift_change")
 
 
 def test_a_policy_retries_its_failed_steps_before_it_stops(c: ThreeSteps) -> None:

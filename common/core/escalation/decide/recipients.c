@@ -224,6 +224,22 @@ static int first_step_without(const struct decide_input *in, struct str user)
     return 0;
 }
 
+/* M4: returns whether a run would begin with this user and no other. A page ahead of that step
+ * would only delay the backup. */
+static bool run_begins_with_only(const struct decide_input *in, struct str user)
+{
+    struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};
+
+    if (in->has_assignee)
+        return false;
+    add_first_paging_step(in, &all);
+    VEC_EACH (&all, const struct contact, c) {
+        if (c->user.n > 0 && !str_eq(c->user, user))
+            return false;
+    }
+    return contacts_have_user(&all, user);
+}
+
 struct decide_holder holder_of(const struct decide_input *in, const char *skip)
 {
     const struct incident_facts *f = in->facts;
@@ -244,6 +260,6 @@ struct decide_holder holder_of(const struct decide_input *in, const char *skip)
         ret.assignee_is_acker = str_eq_c(acker, f->shared.owner.user);
     /* Only a run for uncovered firings needs this lookup. */
     if (f->shared.new_alerts.n > 0 && is_answered(in))
-        ret.acker_is_on_call = user_may_go_first(in, acker);
+        ret.acker_goes_first = user_may_go_first(in, acker) && !run_begins_with_only(in, acker);
     return ret;
 }

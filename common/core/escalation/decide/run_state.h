@@ -14,7 +14,7 @@ struct decide_holder {
     bool assignee_was_paged; /* That happened before a reload moved the incident to this team. */
     bool assignee_is_acker;
     bool has_acker;        /* The last acknowledger is a configured user. */
-    bool acker_is_on_call; /* See user_may_go_first. */
+    bool acker_goes_first; /* A run for uncovered firings pages that user before the policy. */
 };
 
 /* The delivery status of the current step. */

@@ -40,7 +40,7 @@ struct next_step rule_new_run(const struct run_state *in, enum step_cause cause)
 
     rule_begin_phase(in->facts, &next.at, 0);
     next.at.follows_answer = cause == CAUSE_UNCOVERED_FIRING;
-    if (next.at.follows_answer && in->holder.acker_is_on_call)
+    if (next.at.follows_answer && in->holder.acker_goes_first)
         next.at.to_acker = true;
     else
         put_assignee_first(&next.at, in->holder.has_assignee);

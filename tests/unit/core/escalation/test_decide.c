@@ -89,7 +89,7 @@ static const struct situation {
      {CAUSE_POLICY, 0, BACKUP, NOT_DUE}},
     {"a third uncovered firing",
      {.acks = {&plain_ack, 1}, .new_alerts = {1, LATER, 2, .mono_ms = BEGAN}},
-     {.holder.acker_is_on_call = true},
+     {.holder.acker_goes_first = true},
      {CAUSE_UNCOVERED_FIRING, 1, ONE_PERSON, BEGAN + 2 * NEW_ALERTS_INTERVAL_MS}},
     {"a more severe firing",
      {.acks = {&plain_ack, 1}, .new_alerts = {1, LATER, 2, .mono_ms = BEGAN}},

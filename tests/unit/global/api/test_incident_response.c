@@ -262,9 +262,12 @@ static void an_acknowledgement_times_out_after_a_page_about_new_alerts(void **st
 {
     struct world w;
 
-    start_paging(&w,
-                 PLAT("", "ack_timeout: 8m, steps: [{notify: [{user: alice}], delay: 10m}, " STEP(
-                              "lead") "]") "users: [{name: alice, notify: [{receiver: chat}]}]\n");
+    start_paging(
+        &w,
+        PLAT("",
+             "ack_timeout: 8m, steps: [{notify: [{user: alice}, {user: bob}], delay: 10m}, " STEP(
+                 "lead") "]") "users: [{name: alice, notify: [{receiver: chat}]}, {name: bob, "
+                              "notify: [{receiver: pager}]}]\n");
     (void)incident_request(&w, newest(&w), "ack", "");
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     follow_forecast(&w, 4);

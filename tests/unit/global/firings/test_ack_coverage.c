@@ -287,17 +287,18 @@ static void a_rule_can_make_acks_cover_the_whole_incident(void **state)
 #define ALICE \
     "- {name: push, webhook_configs: [{url: 'http://push/', send_resolved: false}]}\n" \
     "- {name: call, webhook_configs: [{url: 'http://call/', send_resolved: false}]}\n" \
-    "users: [{name: alice, notify: [{receiver: push}, {receiver: call, after: 1m}]}]\n"
+    "users:\n- {name: alice, notify: [{receiver: push}, {receiver: call, after: 1m}]}\n"
 #define ALICE_AND_BOB \
     "- {name: push, webhook_configs: [{url: 'http://push/', send_resolved: false}]}\n" \
     "users: [{name: alice, notify: [{receiver: push}]}, {name: bob, notify: [{receiver: " \
     "lead}]}]\n"
-#define ALICE_ONCE "users: [{name: alice, notify: [{receiver: lead}]}]\n"
-/* M4: only a recipient of the first step is paged first. */
+#define ALICE_ONCE "users:\n- {name: alice, notify: [{receiver: lead}]}\n"
+/* M4: only a recipient of the first step is paged first, and only if that step has another user. */
 #define ALICE_IN_POLICY \
+    "- {name: pat, notify: [{receiver: pager}]}\n" \
     "teams: [{name: root, escalation_policy: p}]\n" \
     "escalation_policies:\n" \
-    "- {name: p, steps: [{notify: [{receiver: pager}, {user: alice}], delay: 2m},\n" \
+    "- {name: p, steps: [{notify: [{user: pat}, {user: alice}], delay: 2m},\n" \
     "   {notify: [{receiver: lead}], delay: 3m}]}\n"
 #define ONE_ALICE RECEIVERS ALICE ALICE_IN_POLICY
 #define TWO_ALICE \
@@ -333,7 +334,7 @@ static void the_acknowledging_user_is_paged_first(void **state)
     assert_int_equal(pages_to(&w, "http://push/"), 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
-                  "\"next\":[\"pager\",\"alice\"]");
+                  "\"next\":[\"pat\",\"alice\"]");
     run(&w, MS_PER_MIN); /* Alice's notification rules apply. */
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);

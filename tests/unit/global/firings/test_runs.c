@@ -10,6 +10,7 @@
 #define THREE_STEPS "{notify: [{schedule: day}], delay: 15m}, " STEP("bob") ", " STEP("cleo")
 #define PLAIN "steps: [" THREE_STEPS "]"
 #define WAITS "steps: [{wait: true, delay: 2m}, " THREE_STEPS "]"
+#define SHARED "steps: [{notify: [{schedule: day}, {user: cleo}], delay: 15m}, " STEP("bob") "]"
 #define STOPS "on_exhausted: stop, "
 #define WINDOW_S 300
 #define STEP_S 900
@@ -153,7 +154,7 @@ static int teardown(void **state UNUSED)
 static void a_run_ends_with_its_firings_beside_an_acknowledged_alert(void **state UNUSED)
 {
     begin_second_run(PLAIN, "ann");
-    EXPECT(2 * STEP_S + 10, "ann new_alerts:1 +900, bob step +1800");
+    EXPECT(STEP_S + 10, "bob step +900");
     resolve(2);
     EXPECT(STEP_S, "");
     world_restart(&w);
@@ -351,10 +352,34 @@ static void the_wait_step_comes_before_the_page_to_the_acknowledger(void **state
     resolve(2);
     EXPECT(WINDOW_S, "");
     fire(3);
-    EXPECT(120 + STEP_S, "ann new_alerts:1 +120, ann new_alerts:1 +1020");
+    EXPECT(120 + STEP_S, "ann new_alerts:1 +120, bob step +1020");
 }
 
 /* ---- the first person of a run ---- */
+
+static void begin_with_page_to_acknowledger(void)
+{
+    begin(SHARED);
+    EXPECT(10, "ann step +0, cleo step +0");
+    act("ann", "ack");
+    fire(2);
+    EXPECT(30, "ann new_alerts:1 +30");
+}
+
+static void the_only_user_of_the_first_step_is_paged_once(void **state UNUSED)
+{
+    begin("steps: [{notify: [{user: ann}, {receiver: to-sam}], delay: 15m}, " STEP("bob") "]");
+    EXPECT(10, "ann step +0, sam step +0");
+    act("ann", "ack");
+    fire(2);
+    EXPECT(30 + STEP_S, "ann new_alerts:1 +30, sam new_alerts:1 +30, bob step +930");
+}
+
+static void an_acknowledger_who_shares_the_first_step_is_paged_before_it(void **state UNUSED)
+{
+    begin_with_page_to_acknowledger();
+    EXPECT(STEP_S, "ann new_alerts:1 +900, cleo new_alerts:1 +900");
+}
 
 static void a_backup_who_acknowledged_is_not_paged_first(void **state UNUSED)
 {
@@ -376,20 +401,20 @@ static void an_absent_acknowledger_is_not_paged_first(void **state UNUSED)
 
 static void a_shift_change_ends_the_wait_for_the_acknowledger(void **state UNUSED)
 {
-    begin_second_run(PLAIN, "ann");
+    begin_with_page_to_acknowledger();
     run(10);
     (void)web(&w, "POST", "/api/v1/schedules/day/overrides", "",
               "{\"user\":\"sam\",\"until\":\"2023-11-20T00:00:00Z\"}");
-    EXPECT(STEP_S, "sam new_alerts:1 +10, bob step +910");
+    EXPECT(STEP_S, "sam new_alerts:1 +10, cleo new_alerts:1 +10, bob step +910");
 }
 
 /* ---- requests to escalate ---- */
 
 static void the_acknowledger_escalates_to_the_backup(void **state UNUSED)
 {
-    begin_second_run(PLAIN, "ann");
+    begin_with_page_to_acknowledger();
     act("ann", "escalate");
-    EXPECT(STEP_S, "bob step +0, cleo step +900");
+    EXPECT(STEP_S, "bob step +0, rita step +900");
 }
 
 static void an_assignee_escalates_past_their_own_step(void **state UNUSED)
@@ -468,6 +493,9 @@ int main(void)
         cmocka_unit_test_teardown(a_brief_new_firing_keeps_the_spacing, teardown),
         cmocka_unit_test_teardown(a_firing_that_returns_and_lasts_follows_a_finished_run, teardown),
         cmocka_unit_test_teardown(the_wait_step_comes_before_the_page_to_the_acknowledger,
+                                  teardown),
+        cmocka_unit_test_teardown(the_only_user_of_the_first_step_is_paged_once, teardown),
+        cmocka_unit_test_teardown(an_acknowledger_who_shares_the_first_step_is_paged_before_it,
                                   teardown),
         cmocka_unit_test_teardown(a_backup_who_acknowledged_is_not_paged_first, teardown),
         cmocka_unit_test_teardown(an_absent_acknowledger_is_not_paged_first, teardown),

@@ -12,15 +12,17 @@
     "- {name: pager, webhook_configs: [{url: 'http://pager/', send_acknowledged: true}]}\n" \
     "- {name: disks, webhook_configs: [{url: 'http://disks/'}]}\n" \
     "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
-    "users: [{name: bob, notify: [{receiver: push}]}]\n" \
+    "users: [{name: bob, notify: [{receiver: push}]}, {name: dora, notify: [{receiver: " \
+    "disks}]}]\n" \
     "escalation_policies:\n" \
+    "- {name: both, steps: [{notify: [{user: bob}, {user: dora}], delay: 5m}]}\n" \
     "- {name: default, steps: [{notify: [{role: first}], delay: 5m}, {notify: [{receiver: sre}], " \
     "delay: 1h}]}\n" \
     "teams:\n" \
     "- {name: root, escalation_policy: default, roles: {first: sre}, members: [carl]}\n" \
     "- {name: plat, parent: root, owns: ['team=\"plat\"'], roles: {first: pager}, members: " \
     "[alice]}\n" \
-    "- {name: backups, parent: root, owns: ['team=\"backups\"'], roles: {first: bob}}\n" \
+    "- {name: backups, parent: root, owns: ['team=\"backups\"'], escalation_policy: both}\n" \
     "- {name: storage, parent: root, owns: ['team=\"storage\"'], roles: {first: disks}, " \
     "members: [ann]}\n"
 
