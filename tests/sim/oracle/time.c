@@ -78,7 +78,10 @@ unsigned people_at(const struct watch *w, unsigned levels)
                           [ACKNOWLEDGER] = w->ack != NULL ? w->ack->by : NOBODY};
     unsigned set = 0;
 
-    /* M4: The acknowledger goes first only as the assignee or a recipient of the first step. */
+    /* M4: The acknowledger goes first only as the assignee or a recipient of the first step.
+     * Each step has one user, so a run without an assignee simply begins with its first step. */
+    if (w->assignee == NOBODY && (w->level != ACKNOWLEDGER || w->level_at <= w->acknowledged_at))
+        people[ACKNOWLEDGER] = NOBODY;
     if (people[ACKNOWLEDGER] != w->assignee &&
         people[ACKNOWLEDGER] != people[w->team != TEAM_ROOT ? PRIMARY : ROOT])
         people[ACKNOWLEDGER] = NOBODY;
