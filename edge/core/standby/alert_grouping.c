@@ -505,6 +505,7 @@ static void update_firing_incident(const struct review *v, struct standby_incide
                             &(struct new_fact){.kind = FACT_RESTART, .restart.skip = STR_EMPTY},
                             v->now);
     }
+    standby_review_pause(i, v->now);
     /* M2: a new firing does not join a paused run. The run's own firings resume it. */
     i->is_paused =
         i->seen.pageable == 0 ||

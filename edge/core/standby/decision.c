@@ -64,6 +64,14 @@ static const struct decide_lookups lookups = {
 
 /* ---- decisions ---- */
 
+/* M5: during a long pause, the next step is the one that would follow if the pause ended now. */
+static int64_t resumed_mono(const struct edge *e, const struct standby_incident *i, struct now now)
+{
+    if (standby_pause_ms(i, now) > edge_standby(e)->reopen_ms)
+        return i->pageable_mono_ms != 0 ? i->pageable_mono_ms : now.mono_ms;
+    return i->is_paused ? i->pageable_mono_ms : 0;
+}
+
 const struct decide_input *standby_input(struct standby_input *ret, const struct edge *e,
                                          const struct standby_incident *i, struct now now)
 {
@@ -81,7 +89,8 @@ const struct decide_input *standby_input(struct standby_input *ret, const struct
                     .only_unnamed = i->only_unnamed,
                     .steady = {.is_set = i->seen.pageable > 0,
                                .since_ms = i->seen.steady_pageable_mono_ms},
-                    .resumed_ms = i->is_paused ? i->pageable_mono_ms : 0,
+                    .resumed_ms = resumed_mono(e, i, now),
+                    .pause_ms = standby_pause_ms(i, now),
                     .gap_ended_ms = i->reopened_mono_ms,
                     .reopened_ms = i->reopened_mono_ms},
         .resolve = {.at_ms = i->resolved_mono_ms,

@@ -120,6 +120,7 @@ static void send_step(struct edge *e, struct standby_incident *i, const char *du
     REQUIRE(&s->violations, i->seen.pageable > 0);
     i->began_mono_ms = i->step_seen_mono_ms = now.mono_ms;
     i->r.paged = i->r.queued = i->is_paused = false;
+    i->pause = (struct standby_pause){0};
     i->texts.n = 0;
     str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
     standby_incident_changed(s, i, out);

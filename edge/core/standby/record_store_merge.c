@@ -1,5 +1,6 @@
 #include "edge/core/standby/record_store_merge.h"
 
+#include "common/base/json/json_fields.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/alert_set.h"
@@ -118,6 +119,8 @@ void standby_store_incident(struct standby_incident *i, struct out *out)
     write_record(&w, i);
     write_facts(&w, i);
     standby_firings_write(&w, i);
+    if (i->pause.since.wall_ms != 0)
+        JSON_PUT(&w, KV("paused_at_ms", i->pause.since.wall_ms));
     standby_page_log_write(&w, i);
     out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), json_end(&w));
     i->firings_changed = false;
@@ -185,6 +188,7 @@ static void adopt_step(struct standby_incident *i, const struct standby_record *
         digest_records_clear(&i->digests);
     }
     i->r = *r;
+    i->pause = (struct standby_pause){0};
     i->texts.n = 0;
     i->r.generation = r->generation > was.generation ? r->generation : was.generation;
     i->r.ack = was.ack;
@@ -242,6 +246,17 @@ bool standby_merge_step_and_answer(struct edge *e, struct standby_incident *i,
     return true;
 }
 
+static void restore_pause(struct standby_incident *i, const struct json_view *record,
+                          struct now now)
+{
+    int64_t wall_ms = 0;
+
+    if (JSON_GET(record, NULL, INTO("paused_at_ms", &wall_ms)) < 0 || wall_ms <= 0)
+        return;
+    i->pause.since.wall_ms = standby_clamp_time(wall_ms);
+    i->pause.since.mono_ms = mono_of(i->pause.since.wall_ms, now);
+}
+
 /* Merges the messages of a record, and the firings that its acknowledgement covers. An earlier
  * acknowledgement that has timed out must not pass its firings on to the current one. */
 static bool merge_facts(struct standby *s, struct standby_incident *i, struct json_object *o,
@@ -256,8 +271,10 @@ static bool merge_facts(struct standby *s, struct standby_incident *i, struct js
 
     if (json_view_parse_object(json_plain_text(o), scratch, &record, NULL) < 0)
         return false;
-    if (is_stored)
+    if (is_stored) {
         standby_firings_restore(i, record, now);
+        restore_pause(i, record, now);
+    }
     if (is_current && !knew_ack)
         standby_snoozes_read(i, o);
     if (ack->id[0] != '\0' && (!has_ended || is_current)) {

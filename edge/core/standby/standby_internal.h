@@ -128,6 +128,10 @@ struct standby_incident {
     int64_t began_mono_ms;   /* When the current step began, or was taken over. */
     int64_t restart_mono_ms; /* When the answers last ended. */
     int64_t wake_mono_ms;
+    struct standby_pause {
+        struct now since;   /* When the run's firings were suppressed, or zero if they are not. */
+        int64_t longest_ms; /* Of the current step's pauses that have ended. */
+    } pause;
     struct only_unnamed only_unnamed; /* See messages.h. */
 
     /* The latest step and answer in their replicated form (record_store_merge.h). */

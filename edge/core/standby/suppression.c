@@ -84,3 +84,32 @@ void standby_show_bystanders(struct standby *s, struct standby_incident *i, stru
     i->shows_bystanders = true;
     i->global_id[0] = '\0'; /* That ID belongs to the resolved incident. */
 }
+
+static bool is_run_suppressed(const struct standby_incident *i)
+{
+    if (i->r.steps == 0 || i->seen.pageable > 0)
+        return false;
+    STANDBY_EACH_FIRING (i, f) {
+        if (f->seen && f->suppressed && !f->bystander && standby_firing_is_unanswered(f))
+            return true;
+    }
+    return false;
+}
+
+int64_t standby_pause_ms(const struct standby_incident *i, struct now now)
+{
+    if (i->pause.since.wall_ms == 0)
+        return i->pause.longest_ms;
+    return max_i64(i->pause.longest_ms, now.mono_ms - i->pause.since.mono_ms);
+}
+
+void standby_review_pause(struct standby_incident *i, struct now now)
+{
+    bool is_suppressed = is_run_suppressed(i);
+
+    if (is_suppressed == (i->pause.since.wall_ms != 0))
+        return;
+    i->pause.longest_ms = standby_pause_ms(i, now);
+    i->pause.since = is_suppressed ? now : (struct now){0};
+    i->firings_changed = true;
+}

@@ -28,3 +28,8 @@ void standby_set_standing(struct standby_incident *i, struct standby_firing *f,
 void standby_leave_suppressed(struct standby_incident *i, struct now now);
 /* Updates i->shows_bystanders, and schedules a review for its next change. */
 void standby_show_bystanders(struct standby *s, struct standby_incident *i, struct now now);
+
+/* M5: notes when a suppression of all unanswered firings begins or ends. */
+void standby_review_pause(struct standby_incident *i, struct now now);
+/* Returns the length of the current step's longest pause so far. */
+int64_t standby_pause_ms(const struct standby_incident *i, struct now now);

@@ -160,6 +160,8 @@ struct incident {
     enum doubt step_doubt;      /* Applies to the pages of a step that this process has claimed. */
     char *terminal;             /* Why the policy has no next step, or NULL if it has one. */
     int64_t suppressed_mono_ms; /* Since when the current step has been suppressed, or 0. */
+    int64_t paused_wall_ms;     /* The same time for the database, or 0 if the run had finished. */
+    int64_t pause_ms;           /* The length of the step's longest suppression that has ended. */
     int64_t resumed_mono_ms;    /* When an interruption of the current step ended, or 0. */
 
     bool review_later;          /* A page is left to another node for now. */

@@ -88,6 +88,18 @@ static void restore_uncovered_waits(const struct global *g, struct incident *i)
     }
 }
 
+/* M5: a restart does not shorten a pause. */
+static void restore_step(struct global *g, struct incident *i)
+{
+    int64_t paused_wall_ms = i->paused_wall_ms;
+
+    incident_adopt_step(g, i);
+    if (paused_wall_ms <= 0)
+        return;
+    i->paused_wall_ms = paused_wall_ms;
+    i->suppressed_mono_ms = past_wall_to_mono(g, paused_wall_ms);
+}
+
 /* The next review clears the time if every firing has been named. */
 static void restore_unnamed_wait(const struct global *g, struct incident *i)
 {
@@ -126,7 +138,7 @@ void incident_start(struct global *g, struct out *out)
         restore_uncovered_waits(g, i);
         lifecycle_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
-        incident_adopt_step(g, i);
+        restore_step(g, i);
         i->resolved_mono_ms =
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);

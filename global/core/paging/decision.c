@@ -231,6 +231,7 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
                     /* It is kept up to date only once the run has finished. */
                     .unnamed_since_ms = i->terminal != NULL ? i->unnamed_since_mono_ms : 0,
                     .resumed_ms = i->resumed_mono_ms,
+                    .pause_ms = i->pause_ms,
                     .gap_ended_ms = i->refired_mono_ms,
                     .reopened_ms = i->reopened_mono_ms},
         .sites.affected = i->sites.n,

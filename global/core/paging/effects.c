@@ -146,6 +146,7 @@ void incident_start_timers(const struct global *g, struct incident *i)
 {
     i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     i->other_since_mono_ms = i->suppressed_mono_ms = i->resumed_mono_ms = 0;
+    i->paused_wall_ms = i->pause_ms = 0;
     if (i->facts.shared.at.step < 0) {
         free(i->terminal);
         i->terminal = NULL;

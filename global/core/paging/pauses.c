@@ -57,6 +57,23 @@ static bool is_paused(const struct global *g, const struct incident *i)
     return !ack_coverage_is_complete(i);
 }
 
+static void begin_pause(const struct global *g, struct incident *i)
+{
+    const struct now now = node_now(g);
+
+    i->suppressed_mono_ms =
+        i->as_restored && i->claim == CLAIM_RESTORED ? now.mono_ms - TAKEOVER_MS : now.mono_ms;
+    if (decide_step_was_running(DECISION_INPUT(g, i, INPUT_POLICY), now.mono_ms))
+        i->paused_wall_ms = now.wall_ms;
+}
+
+void pauses_resume(const struct global *g, struct incident *i)
+{
+    i->resumed_mono_ms = node_now(g).mono_ms;
+    if (i->paused_wall_ms != 0)
+        i->pause_ms = max_i64(i->pause_ms, i->resumed_mono_ms - i->suppressed_mono_ms);
+}
+
 /* Notes when a suppression interrupts the current step. Another node's step counts as interrupted
  * only after TAKEOVER_MS, because that node may have seen the suppression end first. */
 void pauses_observe(const struct global *g, struct incident *i)
@@ -65,20 +82,19 @@ void pauses_observe(const struct global *g, struct incident *i)
 
     /* The suppressed alerts were only the last ones to resolve. */
     if (i->facts.resolved && i->resolved_mono_ms - since_ms < MS_PER_S)
-        i->suppressed_mono_ms = 0;
+        i->suppressed_mono_ms = i->paused_wall_ms = 0;
     if (i->facts.resolved || i->facts.shared.at.step < 0)
         return;
     if (is_paused(g, i)) {
         if (since_ms == 0 && !is_suppressed_only_here(g, i) && !has_waiting_alert(i))
-            i->suppressed_mono_ms =
-                i->as_restored && i->claim == CLAIM_RESTORED ? now_ms - TAKEOVER_MS : now_ms;
+            begin_pause(g, i);
         return;
     }
-    i->suppressed_mono_ms = 0;
     if (since_ms != 0 &&
         (now_ms - since_ms >= (i->claim == CLAIM_OTHER ? TAKEOVER_MS : MS_PER_S) ||
          (i->claim != CLAIM_OTHER && named_all_are_new(g, i))) &&
         decide_step_was_running(DECISION_INPUT(g, i, INPUT_POLICY), since_ms) &&
         run_assignment(&i->facts) == NULL)
-        i->resumed_mono_ms = now_ms;
+        pauses_resume(g, i);
+    i->suppressed_mono_ms = i->paused_wall_ms = 0;
 }

@@ -5,3 +5,5 @@ struct global;
 struct incident;
 
 void pauses_observe(const struct global *g, struct incident *i);
+/* Notes that the suppression of the current step ends now. */
+void pauses_resume(const struct global *g, struct incident *i);

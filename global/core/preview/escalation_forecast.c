@@ -7,6 +7,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/decision.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/pauses.h"
 #include "global/core/paging/targets.h"
 
 #define STEPS_MAX 30
@@ -65,7 +66,7 @@ static struct forecast *forecast_new(const struct global *g, const struct incide
     }
     if (i->suppressed_mono_ms != 0 &&
         decide_step_was_running(DECISION_INPUT(g, i, INPUT_POLICY), i->suppressed_mono_ms))
-        f->copy.resumed_mono_ms = node_now(g).mono_ms;
+        pauses_resume(g, &f->copy);
     return f;
 }
 

@@ -38,3 +38,13 @@ def test_a_lasting_outage_does_not_wait_for_the_spacing(c: Team) -> None:
     assert before - rounding <= counts_from <= datetime.datetime.now(datetime.UTC) + rounding
     c.skip(minutes=4)
     assert "c" in hosts_of(c.expect(3, "ann", "new_alerts:2"))
+
+
+def test_the_primary_is_paged_after_a_long_silence(c: Team) -> None:
+    c.configure(steps("1s", "1h", "1h"))
+    c.fire("a")
+    c.expect(2, "bob", "step")
+    c.silence("a", seconds=1200)
+    c.wait_until(suppressed="silenced")
+    c.skip(minutes=20)
+    c.expect(3, "ann", "suppression_ended")

@@ -43,6 +43,7 @@ enum step_cause {
     CAUSE_ASSIGNEE_REMOVED,
     CAUSE_FIRED_AGAIN,
     CAUSE_FIRING_IN_PAUSE,
+    CAUSE_LONG_PAUSE,
     CAUSE_URGENCY,
     CAUSE_SUPPORT_HOURS,
     /* These causes repeat the current step. */

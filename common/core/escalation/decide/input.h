@@ -125,6 +125,7 @@ struct decide_firings {
     bool is_one_problem;        /* `ack_covers: incident` */
     int64_t unnamed_since_ms;   /* Since when an unanswered firing has been in no page, or 0. */
     int64_t resumed_ms;         /* When an interruption of the current step ended, or 0. */
+    int64_t pause_ms;           /* The length of the longest suppression of the current step. */
     int64_t gap_ended_ms;       /* The end of the last gap at its site. */
     int64_t reopened_ms;        /* When that end became known. */
     int64_t inhibited_until_ms; /* A source may still inhibit the next step until then, or 0. */

@@ -24,6 +24,7 @@ static struct reason reason_for(const struct decide_input *in, const struct next
                                              [CAUSE_SUPPORT_HOURS] = REASON_SUPPORT_HOURS,
                                              [CAUSE_FIRED_AGAIN] = REASON_FIRED_AGAIN,
                                              [CAUSE_FIRING_IN_PAUSE] = REASON_STEP,
+                                             [CAUSE_LONG_PAUSE] = REASON_SUPPRESSION_ENDED,
                                              [CAUSE_REPORTED_RESOLVED] = REASON_FIRED_AGAIN,
                                              [CAUSE_UNTRIED] = REASON_STEP,
                                              [CAUSE_RESUMED] = REASON_SUPPRESSION_ENDED};

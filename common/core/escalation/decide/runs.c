@@ -86,13 +86,15 @@ static bool has_lost_assignee(const struct run_state *in)
 }
 
 /* R9: when a suppression ends, the current step is paged and its delay starts again. M2: a firing
- * does not join a paused run. */
+ * does not join a paused run. M5: after a long pause, the earlier steps must be paged again. */
 static struct next_step after_interruption(const struct run_state *in)
 {
     bool was_paused = !in->step.is_untried || in->firings.resumed_ms != in->firings.reopened_ms;
 
     if (was_paused && in->firings.are_all_new)
         return rule_new_run(in, CAUSE_FIRING_IN_PAUSE);
+    if (in->firings.pause_ms > in->reopen_window_ms)
+        return rule_new_run(in, CAUSE_LONG_PAUSE);
     return rule_repeat_step(in, in->step.is_untried ? CAUSE_UNTRIED : CAUSE_RESUMED);
 }
 

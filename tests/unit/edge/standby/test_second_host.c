@@ -51,6 +51,25 @@ static void a_snooze_belongs_to_its_own_host(void **state UNUSED)
     }
 }
 
+static void a_long_pause_begins_a_new_run(void **state UNUSED)
+{
+    for (int restarts = 0; restarts <= 1; restarts++) {
+        char key[KEY_MAX];
+        int64_t ends_ms;
+        struct world w;
+
+        page_first_host(&w, key);
+        ends_ms = wall_ms(&w) + 20 * MS_PER_MIN;
+        silence(&w, "a", 20 * MS_PER_MIN);
+        assert_paged(&w, 17 * MS_PER_MIN, "");
+        if (restarts)
+            restart_all(&w);
+        assert_host_pages_at(&w, "a", ends_ms);
+        assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
+        teardown(&w);
+    }
+}
+
 static void a_later_snooze_extends_or_deliberately_shortens_a_snooze(void **state UNUSED)
 {
     for (int shortens = 0; shortens <= 1; shortens++) {
@@ -206,6 +225,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snooze_belongs_to_its_own_host),
+        cmocka_unit_test(a_long_pause_begins_a_new_run),
         cmocka_unit_test(a_later_snooze_extends_or_deliberately_shortens_a_snooze),
         cmocka_unit_test(a_snooze_ends_during_a_gap_of_its_host),
         cmocka_unit_test(global_answers_end_separately_for_each_host),

@@ -342,6 +342,22 @@ static void a_firing_that_returns_and_lasts_follows_a_finished_run(void **state 
     EXPECT(3 * STEP_S, "ann step +300");
 }
 
+static void only_a_long_pause_begins_a_new_run(void **state UNUSED)
+{
+    begin(WAITS);
+    EXPECT(130 + STEP_S, "ann step +120, bob step +1020");
+    send_row(1, true, ",\"suppressed\":\"silence:1\"");
+    EXPECT(WINDOW_S - 10, "");
+    send_row(1, true, "");
+    EXPECT(10, "bob suppression_ended +0");
+    send_row(1, true, ",\"suppressed\":\"silence:2\"");
+    run(WINDOW_S - 60);
+    world_restart(&w);
+    EXPECT(70, "");
+    send_row(1, true, "");
+    EXPECT(STEP_S, "ann suppression_ended +0, bob step +900");
+}
+
 static void the_wait_step_comes_before_the_page_to_the_acknowledger(void **state UNUSED)
 {
     begin(WAITS);
@@ -492,6 +508,7 @@ int main(void)
                                   teardown),
         cmocka_unit_test_teardown(a_brief_new_firing_keeps_the_spacing, teardown),
         cmocka_unit_test_teardown(a_firing_that_returns_and_lasts_follows_a_finished_run, teardown),
+        cmocka_unit_test_teardown(only_a_long_pause_begins_a_new_run, teardown),
         cmocka_unit_test_teardown(the_wait_step_comes_before_the_page_to_the_acknowledger,
                                   teardown),
         cmocka_unit_test_teardown(the_only_user_of_the_first_step_is_paged_once, teardown),
