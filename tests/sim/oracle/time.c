@@ -334,6 +334,20 @@ static void follow_as_source(struct watch *w)
     w->as_source->features |= w->features;
 }
 
+/* M5: Returns whether the suppression has paused the run for longer than reopen_window. */
+static bool was_pause_long(struct watch *w, bool is_certain)
+{
+    int at_most = w->now - (int)max_i64(w->paused_at, w->level_at);
+    int at_least = w->now - (int)max_i64(w->paused_at, w->loud_at[SITES]);
+
+    if (is_certain && w->step.check != NULL && !w->begins_run &&
+        at_least > REOPEN_WINDOW_S + EARLY_S)
+        return true;
+    /* A fault can delay the news that the suppression has ended. */
+    return (at_most + EARLY_S >= REOPEN_WINDOW_S || is_faulty(w->paths, w->path, w->now, w->now)) &&
+           other_reading(w);
+}
+
 /* R9: When a suppression ends, the current step is paged, and its delay starts again. */
 static void end_suppression(struct watch *w, bool is_certain)
 {
@@ -349,6 +363,12 @@ static void end_suppression(struct watch *w, bool is_certain)
         ((is_certain && !(w->audible & w->maybe_named) && w->not_before > w->loud_at[SITES]) ||
          other_reading(w))) {
         restart(w, PAGED, "fires_during_pause");
+        return;
+    }
+    if (was_pause_long(w, is_certain)) {
+        if (w->ack != NULL)
+            set_acknowledgement_aside(w);
+        restart(w, ESCALATES, "long_pause_ends");
         return;
     }
     w->may_repeat = true;
@@ -422,6 +442,9 @@ static void follow_suppression(struct watch *w)
         is_faulty(w->paths, w->source->path | w->path, w->now - DIGEST_S, w->now))
         w->suppressed = MAYBE;
     w->may_repeat |= w->suppressed == MAYBE;
+    if (w->suppressed != NO && before == NO &&
+        !(w->reopened_at == w->now && w->resolved_while_suppressed))
+        w->paused_at = w->now;
     if (w->reopened_at == w->now && (w->resolved_while_suppressed || w->repeat_restarts_delay))
         end_suppression(w, false);
     if (w->suppressed != before && before != NO)
@@ -503,6 +526,16 @@ static bool returns_to_finished_run(const struct watch *w)
     return next_levels(w) == 0 && !(w->audible & ~w->covered & ~w->named);
 }
 
+/* M5: A run that has taken its last step can be paused until that step's delay has passed. */
+static bool ends_long_pause_of_last_step(struct watch *w)
+{
+    int paused_at = w->loud_at[SITES];
+
+    return (w->audible & w->history[w->now - 1].suppressed) &&
+           paused_at <= w->level_at + w->record->org.delay[w->team] &&
+           w->now + EARLY_S >= paused_at + REOPEN_WINDOW_S && other_reading(w);
+}
+
 static void follow_acknowledgement(struct watch *w)
 {
     if (w->aside.ack != NULL &&
@@ -549,6 +582,8 @@ static void follow_acknowledgement(struct watch *w)
         w->ack = NULL;
         w->is_snoozed = false;
         w->covered = w->maybe_covered = 0;
+        if (ends_long_pause_of_last_step(w))
+            restart(w, ESCALATES, "long_pause_ends");
     } else if (w->step.check == NULL) {
         w->cause = w->posts[__builtin_ctz(w->audible & ~w->covered)];
         w->cause = w->cause > w->ack ? w->cause : w->ack;

@@ -121,6 +121,7 @@ struct watch {
     /* The last second at which paging was allowed, at each site's edges and at the global tier. */
     int loud_at[SITES + 1], held_since;
     int inhibited_at; /* The last second at which an inhibition may have applied. */
+    int paused_at;    /* When the last suppression began, or may have begun. */
     int resumed_at;   /* When the end of a suppression last resumed the run. */
     enum outcome quiet;
 
