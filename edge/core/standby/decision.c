@@ -5,8 +5,7 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/standby_internal.h"
 
-/* ---- lookups: `decide` treats every recipient as a shared receiver, without rules or shifts ----
- */
+/* ---- lookups: `decide` sees recipients without rules or shifts ---- */
 
 static void add_contacts(const void *context, struct addressee who, struct contacts *ret)
 {
@@ -19,7 +18,7 @@ static void add_contacts(const void *context, struct addressee who, struct conta
         ret->strings = arena_new(512);
     all = standby_recipients_from(of->e, (size_t)who.step, of->wall_ms, ret->strings);
     VEC_EACH (&all, const struct standby_recipient, to)
-        *VEC_PUSH(ret) = (struct contact){.target = to->target};
+        *VEC_PUSH(ret) = (struct contact){.target = to->target, .user = to->user};
 }
 
 static bool target_is(const void *context, const char *target UNUSED, enum target_trait trait)

@@ -200,27 +200,48 @@ static struct standby_page *make_page(struct edge *e, struct standby *s, struct 
     return p;
 }
 
+static bool has_recipient(const struct standby_recipients *all, struct str target)
+{
+    VEC_EACH (all, const struct standby_recipient, r) {
+        if (str_eq(r->target, target))
+            return true;
+    }
+    return false;
+}
+
+static void page_recipient(struct edge *e, struct standby_incident *i,
+                           const struct standby_recipient *r, const char *duplicate_cause,
+                           struct now now, struct out *out)
+{
+    struct step_page *step_page = step_page_of(i, i->r.steps, r);
+
+    drop_replaced(e, i, r, out);
+    VEC_EACH (r->receiver, const struct receiver_integration, to) {
+        struct standby_page *p;
+
+        if (!standby_recipient_suits(r, to))
+            continue;
+        p = make_page(e, edge_standby(e), i, r, to, now, out);
+        p->outgoing.duplicate_cause = duplicate_cause;
+        p->has_fired_again = step_page != NULL && step_page->reason.kind == REASON_FIRED_AGAIN;
+    }
+    if (step_page != NULL && r->receiver->n == 0)
+        facts_page_finished(step_page, FAILURE_REJECTED);
+}
+
 void standby_page_all(struct edge *e, struct standby_incident *i, const char *duplicate_cause,
                       struct now now, struct out *out)
 {
     size_t step = (i->r.steps - 1) % edge_config(e)->federation->standby.steps_n;
     struct standby_recipients all = standby_recipients_from(e, step, now.wall_ms, out_arena(out));
+    struct standby_recipients first = standby_recipients_from(e, 0, now.wall_ms, out_arena(out));
 
-    VEC_EACH (&all, const struct standby_recipient, r) {
-        struct step_page *step_page = step_page_of(i, i->r.steps, r);
-
-        drop_replaced(e, i, r, out);
-        VEC_EACH (r->receiver, const struct receiver_integration, to) {
-            struct standby_page *p;
-
-            if (!standby_recipient_suits(r, to))
-                continue;
-            p = make_page(e, edge_standby(e), i, r, to, now, out);
-            p->outgoing.duplicate_cause = duplicate_cause;
-            p->has_fired_again = step_page != NULL && step_page->reason.kind == REASON_FIRED_AGAIN;
-        }
-        if (step_page != NULL && r->receiver->n == 0)
-            facts_page_finished(step_page, FAILURE_REJECTED);
+    VEC_EACH (&all, const struct standby_recipient, r)
+        page_recipient(e, i, r, duplicate_cause, now, out);
+    /* M2: a step that is only about unnamed firings also has pages for the first step. */
+    VEC_EACH (&first, const struct standby_recipient, r) {
+        if (step_page_of(i, i->r.steps, r) != NULL && !has_recipient(&all, r->target))
+            page_recipient(e, i, r, duplicate_cause, now, out);
     }
 }
 

@@ -119,7 +119,7 @@ static void send_step(struct edge *e, struct standby_incident *i, const char *du
     REQUIRE(&s->violations, s->on);
     REQUIRE(&s->violations, i->seen.pageable > 0);
     i->began_mono_ms = i->step_seen_mono_ms = now.mono_ms;
-    i->r.paged = i->r.queued = i->is_paused = false;
+    i->r.paged = i->r.queued = i->is_paused = i->only_unnamed.is_set = false;
     i->pause = (struct standby_pause){0};
     i->texts.n = 0;
     str_copy(i->r.by, sizeof(i->r.by), edge_options(e)->node);
@@ -202,7 +202,6 @@ static int64_t reconcile_unnamed(struct edge *e, struct standby_incident *i, str
 {
     int64_t due_ms;
 
-    standby_unnamed_review(e, i, now);
     due_ms = i->only_unnamed.is_set ? standby_decision(e, i, now).unnamed_page_ms : NOT_DUE;
     if (due_ms == NOT_DUE)
         return TIME_NEVER;
@@ -224,6 +223,7 @@ static int64_t reconcile_pages(struct edge *e, struct standby_incident *i, struc
     if (!edge_standby(e)->on || i->seen.pageable == 0)
         return TIME_NEVER;
     step_ms = standby_texts_review(e, &i->texts, &i->facts, standby_is_own_step(e, i), now, out);
+    standby_unnamed_review(e, i, now);
     step_ms = min_i64(step_ms, reconcile_step(e, i, now, out));
     return min_i64(step_ms, reconcile_unnamed(e, i, now, out));
 }

@@ -155,7 +155,7 @@ static void take_step(struct json_writer *w, struct forecast *f)
     record(f, decide_step(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), &f->next));
     i->step_mono_ms = i->step_received_mono_ms = node_now(f->g).mono_ms;
     i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
-    i->relapse.is_set = i->steady.is_set = false;
+    i->only_unnamed.is_set = i->relapse.is_set = i->steady.is_set = false;
     add_step(w, f);
     VEC_EACH (&i->facts.step_pages, struct step_page, step_page)
         assume_delivered(f, step_page);

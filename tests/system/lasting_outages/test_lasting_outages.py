@@ -7,7 +7,8 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from one_phone import hosts_of
+from cluster import wait_for
+from one_phone import PATIENCE_S, hosts_of
 from three_steps import SHORT_WAIT, ThreeSteps, steps
 
 
@@ -19,6 +20,14 @@ class Team(ThreeSteps):
         self.environment |= {"LD_PRELOAD": os.environ["CLOCK_SHIFT"], "CLOCK_SHIFT_SECONDS": str(60 * minutes),
                              "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
         self.start_all()
+
+    def replace_host(self, old: str, new: str) -> None:
+        def firing_hosts() -> set[str]:
+            return {member["labels"]["host"] for member in self.incident()["members"] if member["state"] == "firing"}
+
+        self.fire(new)
+        self.fire(old, firing=False)
+        wait_for(f"only host {new}", PATIENCE_S, lambda: firing_hosts() == {new})
 
 
 @pytest.fixture(name="c")
@@ -48,3 +57,18 @@ def test_the_primary_is_paged_after_a_long_silence(c: Team) -> None:
     c.wait_until(suppressed="silenced")
     c.skip(minutes=20)
     c.expect(3, "ann", "suppression_ended")
+
+
+def test_a_step_about_only_new_hosts_also_pages_the_primary(c: Team) -> None:
+    def paged_for_last_host() -> list[str]:
+        return sorted(page["tocsin"]["target"] for page in c.pages() if "c" in hosts_of(page))
+
+    c.configure([SHORT_WAIT, *steps("2s", "1h", "1h")])
+    c.fire("a")
+    c.expect(2, "bob", "step")
+    c.replace_host("a", "b")
+    c.expect(3, "ann", "step")
+    c.replace_host("b", "c")
+    c.configure([SHORT_WAIT, *steps("1h", "1s", "1h")])
+    wait_for("two pages", PATIENCE_S, lambda: len(paged_for_last_host()) >= 2)
+    assert paged_for_last_host() == ["ann/hook", "cleo/hook"]

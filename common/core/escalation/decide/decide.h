@@ -175,6 +175,13 @@ bool decide_owes_reopening(const struct decide_input *in);
 struct contacts decide_recipients(const struct decide_input *in, const struct position *at);
 struct contacts decide_request_recipients(const struct decide_input *in,
                                           const struct incident_action *request);
+/* Adds the further recipients that a step gets if it is only about unnamed firings (M2). `ret` has
+ * the step's own recipients. */
+void decide_add_first_recipients(const struct decide_input *in, const struct next_step *next,
+                                 struct contacts *ret);
+/* Returns the recipients of a page for unnamed firings, which are the assignee or the first paging
+ * step. */
+struct contacts decide_first_recipients(const struct decide_input *in);
 /* Returns whether the running policy includes the target, based on who is on call now. */
 bool decide_policy_includes(const struct decide_input *in, const char *target);
 

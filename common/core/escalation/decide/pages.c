@@ -145,6 +145,42 @@ static bool waits(const struct decide_input *in, const struct position *at,
     return reason->kind != REASON_OWNER && !in->is_alarm;
 }
 
+static bool is_escalating(const struct decide_input *in, struct str user)
+{
+    const struct decide_request r = request_of(in);
+
+    return r.kind == REQUEST_ESCALATION && user.n > 0 && str_eq_c(user, r.by);
+}
+
+/* M2: without these pages, only a later step would ever learn of the firings. */
+void decide_add_first_recipients(const struct decide_input *in, const struct next_step *next,
+                                 struct contacts *ret)
+{
+    const struct reason reason = reason_of(REASON_STEP);
+    const struct position *at = &in->facts->shared.at;
+    struct contacts first CLEARED_CONTACTS = {.n = 0};
+    size_t own_n = ret->n;
+
+    if (!in->firings.only_unnamed.is_set || next->at.run != at->run ||
+        waits(in, &next->at, &reason))
+        return;
+    first = decide_first_recipients(in);
+    if (ret->strings == NULL)
+        ret->strings = arena_new(0);
+    VEC_EACH (&first, struct contact, c) {
+        const struct contacts own = {.v = ret->v, .n = own_n};
+
+        c->target = arena_str(ret->strings, c->target);
+        c->user = arena_str(ret->strings, c->user);
+        if (contacts_have_user(&own, c->user) || contacts_have(&own, c->target.p))
+            continue;
+        /* M4: a request to escalate does not page its author. */
+        if (is_escalating(in, c->user))
+            continue;
+        *VEC_PUSH(ret) = *c;
+    }
+}
+
 static void add_extent(struct new_facts *l, unsigned severity, uint64_t sites)
 {
     struct new_fact *fact = add_fact(l, FACT_EXTENT);
@@ -191,12 +227,15 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
     struct new_facts ret = {.rule = RULE_STEP};
     struct step_fact step = step_for(in, next);
     struct contacts all CLEARED_CONTACTS = decide_recipients(in, &step.at);
+    size_t own_n;
 
     REQUIRE(in->violations, next->exists);
     if (step.at.to_assignee && request_pages_assignee(f, next->cause))
         all.n = 0;
     else if (all.n == 0 && !waits(in, &step.at, &reason))
         step.empty_steps = f->shared.empty_steps + 1;
+    own_n = all.n;
+    decide_add_first_recipients(in, next, &all);
     if (step.at.run == f->shared.at.run && next->cause != CAUSE_ANSWER_ENDED &&
         !cause_interrupts(next->cause))
         step.carried = carried_pages(in, &all, &ret);
@@ -208,6 +247,8 @@ struct new_facts decide_step(const struct decide_input *in, const struct next_st
     VEC_EACH (&all, const struct contact, c) {
         struct page_fact *page = add_contact(&ret, c, &reason);
 
+        /* R9: only the step's own pages start its delay. */
+        page->is_delayed |= (size_t)(c - all.v) >= own_n;
         /* R8: the new team does not page the targets that the run has already reached. */
         if (follows_team_change(f, &step.at) && notified_find(&f->notified, c->target) != NULL) {
             page->done = deliveries_target_reached(f, c->target);
@@ -235,13 +276,10 @@ void rule_unnamed_firings(const struct decide_input *in, struct new_facts *ret)
 {
     const struct reason reason =
         reason_with_number(REASON_STEP, in->facts->shared.new_alerts.rounds + 1);
-    struct contacts all CLEARED_CONTACTS = no_contacts(in);
+    struct contacts all CLEARED_CONTACTS = decide_first_recipients(in);
 
     if (decide(in).unnamed_page_ms > in->now_ms)
         return;
-    add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &all);
-    if (all.n == 0)
-        add_first_paging_step(in, &all);
     (void)add_fact(ret, FACT_SPACED_PAGE);
     VEC_EACH (&all, const struct contact, c) {
         if (!is_under_way(in, c))

@@ -134,6 +134,16 @@ struct contacts decide_request_recipients(const struct decide_input *in,
     return ret;
 }
 
+struct contacts decide_first_recipients(const struct decide_input *in)
+{
+    struct contacts ret = no_contacts(in);
+
+    add_recipients(in, (struct addressee){.kind = TO_ASSIGNEE}, &ret);
+    if (ret.n == 0)
+        add_first_paging_step(in, &ret);
+    return ret;
+}
+
 bool decide_policy_includes(const struct decide_input *in, const char *target)
 {
     struct contacts all CLEARED_CONTACTS = {.rules = CONTACTS_ALL};

@@ -195,6 +195,20 @@ static void the_first_step_is_paged_when_only_unnamed_hosts_remain(void **state 
     }
 }
 
+static void a_step_about_only_unnamed_hosts_also_pages_the_first_step(void **state UNUSED)
+{
+    char key[KEY_MAX];
+    struct world w;
+
+    page_first_host(&w, key);
+    assert_paged(&w, 280 * MS_PER_S, "");
+    fire(&w, HOST("b"), true);
+    run(&w, 5 * MS_PER_S);
+    fire(&w, HOST("a"), false);
+    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 sms@0 ");
+    teardown(&w);
+}
+
 static void an_answer_covers_the_hosts_that_its_view_listed(void **state UNUSED)
 {
     for (size_t edge = 0; edge < 2; edge++) {
@@ -231,6 +245,7 @@ int main(void)
         cmocka_unit_test(global_answers_end_separately_for_each_host),
         cmocka_unit_test(a_host_does_not_join_a_run_whose_hosts_have_recovered),
         cmocka_unit_test(the_first_step_is_paged_when_only_unnamed_hosts_remain),
+        cmocka_unit_test(a_step_about_only_unnamed_hosts_also_pages_the_first_step),
         cmocka_unit_test(an_answer_covers_the_hosts_that_its_view_listed),
     };
 

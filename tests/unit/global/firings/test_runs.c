@@ -184,6 +184,34 @@ static void an_unnamed_firing_pages_the_primary_and_the_run_keeps_its_place(void
     EXPECT(STEP_S, "ann step +30, ann step +300, cleo step +890");
 }
 
+static void a_step_about_only_unnamed_firings_also_pages_the_primary(void **state UNUSED)
+{
+    begin(PLAIN);
+    EXPECT(STEP_S - 10, "ann step +0");
+    fire(2);
+    resolve(1);
+    EXPECT(STEP_S + 10, "bob step +10, ann step +10, cleo step +910");
+}
+
+static void a_step_about_only_unnamed_firings_pages_each_person_once(void **state UNUSED)
+{
+    begin("steps: [" STEP("ann") ", {notify: [{user: ann}, {user: bob}], delay: 15m}]");
+    EXPECT(STEP_S - 10, "ann step +0");
+    fire(2);
+    resolve(1);
+    EXPECT(60, "ann step +10, bob step +10");
+}
+
+static void an_escalation_for_only_unnamed_firings_does_not_page_its_author(void **state UNUSED)
+{
+    begin(PLAIN);
+    EXPECT(10, "ann step +0");
+    fire(2);
+    resolve(1);
+    act("ann", "escalate");
+    EXPECT(60, "bob step +0");
+}
+
 static void an_unnamed_firing_pages_the_assignee(void **state UNUSED)
 {
     begin(PLAIN);
@@ -493,6 +521,12 @@ int main(void)
                                   teardown),
         cmocka_unit_test_teardown(a_run_outlasts_a_gap_beside_an_acknowledged_alert, teardown),
         cmocka_unit_test_teardown(an_unnamed_firing_pages_the_primary_and_the_run_keeps_its_place,
+                                  teardown),
+        cmocka_unit_test_teardown(a_step_about_only_unnamed_firings_also_pages_the_primary,
+                                  teardown),
+        cmocka_unit_test_teardown(a_step_about_only_unnamed_firings_pages_each_person_once,
+                                  teardown),
+        cmocka_unit_test_teardown(an_escalation_for_only_unnamed_firings_does_not_page_its_author,
                                   teardown),
         cmocka_unit_test_teardown(an_unnamed_firing_pages_the_assignee, teardown),
         cmocka_unit_test_teardown(a_missed_scrape_or_a_joint_recovery_pages_no_unnamed_firing,

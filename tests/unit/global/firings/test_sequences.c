@@ -36,6 +36,7 @@ struct model {
     int ack_ends_s; /* R6, or 0. */
     int primary_s;  /* When the current run paged the primary, or 0 if the backup is not next. */
     bool is_flapping, has_ack, may_restart;
+    bool owes_primary; /* The page to the backup was only about unnamed firings. */
 };
 
 static void require(const struct model *m, bool condition, const char *rule)
@@ -61,10 +62,15 @@ static bool has_relapsed(const struct model *m, const struct alert_model *a)
 
 static void judge_page(struct model *m, bool is_for_backup)
 {
-    bool has_uncovered = false, has_unnamed = false, has_named = false;
+    bool has_uncovered = false, has_unnamed = false, has_named = false, is_all_new = true;
 
+    if (m->owes_primary && !is_for_backup) {
+        m->owes_primary = false;
+        return;
+    }
     for (struct alert_model *a = m->alerts; a < m->alerts + ALERTS; a++) {
         has_uncovered |= a->is_firing && !a->is_covered;
+        is_all_new &= !a->is_firing || a->is_covered || !a->is_named;
         /* M2: after a finished run, a firing that returns and lasts is new. */
         a->is_named &= !has_relapsed(m, a);
         has_unnamed |= a->is_firing && !a->is_covered && !a->is_named;
@@ -82,6 +88,7 @@ static void judge_page(struct model *m, bool is_for_backup)
     if (!is_for_backup && m->primary_s > 0 && !has_named && !m->may_restart)
         return;
     m->primary_s = is_for_backup ? 0 : m->now_s;
+    m->owes_primary = is_for_backup && is_all_new;
     m->may_restart = false;
 }
 
@@ -96,6 +103,7 @@ static void judge_messages(struct model *m)
         if (strstr(body, "\"event\":\"resolved\"") != NULL)
             require(m, have_firings_ended(m), "M1, the resolved notification ends the firings");
     }
+    require(m, !m->owes_primary, "M2, a step about only unnamed firings also pages the primary");
 }
 
 static void pass(struct model *m, int seconds)

@@ -653,7 +653,7 @@ static void alerts_that_replace_each_other_reach_the_backup_despite_group_wait(v
     }
     advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_S);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
-    assert_int_equal(pages_to(&w, "http://pager/"), 2); /* M2: one is for the second alert. */
+    assert_int_equal(pages_to(&w, "http://pager/"), 3); /* M2: one is for each alert. */
     world_clear(&w);
 }
 
