@@ -232,6 +232,7 @@ static void take_step(struct watch *w, const struct message *m, enum level level
         starts = w->level_at;
     if (!is_repeat)
         promise_kept(w, &w->step);
+    expect_first_page(w, m, is_repeat);
     if (w->begins_run && !is_repeat) {
         w->policy_level = NO_LEVEL;
         w->round = 0;
@@ -653,7 +654,7 @@ void pages_judge(struct watch *w, const struct message *m)
         judge(w, ONCE, "", m->to, MET);
         if (m->method == BY_STANDBY)
             judge_standby_page(w, m);
-        else if (!take_extra_page(w, m))
+        else if (!take_first_page(w, m) && !take_extra_page(w, m))
             judge_policy_page(w, m, is_named);
         if (m->delivery == TO_BE_RETRIED)
             promise(w, PAGED, "retry", ANYONE, w->now);

@@ -289,6 +289,8 @@ void promises_check(struct watch *w)
         check(w, &w->step);
     if (w->extra_page.check != NULL)
         check(w, &w->extra_page);
+    if (w->first_page.check != NULL)
+        check(w, &w->first_page);
     for (struct promise *p = w->promises; p < w->promises + ARRAY_SIZE(w->promises); p++) {
         bool is_owed = p->what == A_NOTICE ? !w->is_open
                        : p->is_requested   ? w->is_open

@@ -148,6 +148,7 @@ static void follow_stranded(struct watch *w)
                               .senders = GLOBALS,
                               .due = w->now + EARLY_S,
                               .wait = new_firing_wait(w)};
+    w->is_surely_stranded = w->is_stranded && !(alerts & w->maybe_named) && w->reached_users != 0;
     w->is_stranded = true;
     p->made = w->now;
     p->people = people_at(w, ONE(first_level(w)));
@@ -158,11 +159,67 @@ static void follow_stranded(struct watch *w)
         (alerts & w->maybe_named) || w->reached_users == 0 || w->begins <= p->due + SLACK_S;
 }
 
+static void allow_first_page(struct watch *w)
+{
+    w->first_page = (struct promise){.rule = PAGED,
+                                     .check = "unnamed_in_step",
+                                     .people = people_at(w, ONE(first_level(w))),
+                                     .senders = GLOBALS,
+                                     .made = w->now,
+                                     .due = w->now,
+                                     .is_optional = true};
+}
+
+/* M2: A step that begins while the run has only unnamed firings also pages the first level. The two
+ * pages may arrive in either order. */
+static void follow_first_page(struct watch *w)
+{
+    struct promise *p = &w->first_page;
+    unsigned people = people_at(w, ONE(first_level(w)));
+
+    w->has_named = (w->audible & w->named & ~(w->aside.ack != NULL ? w->aside.covered : 0)) != 0;
+    p->is_optional |= w->paging != YES || p->people != people || w->step.made != w->level_at;
+    if (w->is_stranded && w->now + EARLY_S >= w->begins && (people_at(w, w->next) & ~people))
+        allow_first_page(w);
+    else if (p->is_optional && w->now > p->made + DIGEST_S + SLACK_S)
+        p->check = NULL;
+}
+
+void expect_first_page(struct watch *w, const struct message *m, bool is_repeat)
+{
+    struct promise *p = &w->first_page;
+
+    if (is_repeat) {
+        if (!w->has_named && w->level != first_level(w))
+            allow_first_page(w);
+        return;
+    }
+    /* A digest or a fault hides what the node knew when the step began. */
+    if (p->made != w->now || w->record->org.digests ||
+        is_faulty(w->paths, w->path, w->opened_at, w->now))
+        return;
+    p->is_optional = HAS(p->people, m->to) || !w->is_surely_stranded || w->outranks;
+}
+
+bool take_first_page(struct watch *w, const struct message *m)
+{
+    struct promise *p = &w->first_page;
+
+    if (p->check == NULL || m->node < G1 || !HAS(p->people, m->to))
+        return false;
+    if (p->is_optional && !other_reading(w))
+        return false;
+    promise_kept(w, p);
+    p->check = NULL;
+    return true;
+}
+
 void follow_unnamed(struct watch *w)
 {
     follow_finished_run(w);
     follow_spacing(w);
     follow_stranded(w);
+    follow_first_page(w);
 }
 
 bool take_extra_page(struct watch *w, const struct message *m)

@@ -135,7 +135,10 @@ struct watch {
     unsigned next;
     struct promise step, promises[32];
     struct promise extra_page; /* M2: The page for unnamed firings that precedes `step`. */
+    struct promise first_page; /* M2: The page to the first level that accompanies `step`. */
     bool is_stranded;          /* The run has only unnamed firings. */
+    bool is_surely_stranded;   /* With `is_stranded`, no other reading is possible. */
+    bool has_named;            /* Before the pages of this second, the run had a named firing. */
     int step_began;            /* The earliest time at which the current step can have begun. */
     struct event step_page;    /* When and where the current level was paged. */
     bool may_repeat, repeat_restarts_delay; /* The current level may be paged again. */
@@ -195,6 +198,10 @@ bool is_removed(const struct watch *w, int user);
 /* M2: Returns when these firings stop waiting for the spacing, unless they have a gap. */
 int spacing_ends(const struct watch *w, unsigned alerts);
 void follow_unnamed(struct watch *w);
+/* M2: Call it when the page of a step has arrived. */
+void expect_first_page(struct watch *w, const struct message *m, bool is_repeat);
+/* Keeps `first_page` if the message is that page, and returns whether it is. */
+bool take_first_page(struct watch *w, const struct message *m);
 /* Keeps `extra_page` if the message is that page, and returns whether it is. */
 bool take_extra_page(struct watch *w, const struct message *m);
 
