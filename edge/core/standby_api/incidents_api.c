@@ -249,7 +249,8 @@ static void write_suppressed(struct edge *e, const struct standby_incident *i, s
 void standby_incident_view(struct edge *e, const struct standby_incident *i, struct now now,
                            struct json_writer *w)
 {
-    int64_t due_ms = standby_decision(e, i, now).next.due_mono_ms, opened_wall_ms = now.wall_ms;
+    const struct decision d = standby_decision(e, i, now);
+    int64_t due_ms = min_i64(d.next.due_mono_ms, d.unnamed_page_ms), opened_wall_ms = now.wall_ms;
     struct arena *arena CLEARED_ARENA = arena_new(0);
     struct str detail = label_of(e, i, STR("service"));
     const struct incident_sample sample = sample_of(e, i, arena);
@@ -495,6 +496,52 @@ static void write_timeline(struct json_writer *w, const struct standby_config *c
     VEC_CLEAR(&t);
 }
 
+static void write_step(const struct standby_recipients *all, int64_t wall_ms, struct json_writer *w)
+{
+    json_open_object(w);
+    json_put_u64(w, "step", all->step + 1);
+    if (wall_ms != TIME_NEVER)
+        json_put_time(w, "at", wall_ms);
+    json_key_array(w, "pages");
+    VEC_EACH (all, const struct standby_recipient, to) {
+        json_open_object(w);
+        json_put_nonempty(w, "user", to->user);
+        JSON_PUT(w, KV("receiver", to->receiver->name), KV("after_ms", 0));
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_close_object(w);
+}
+
+/* M2: a step that is only about unnamed firings also pages the first step. */
+static struct standby_recipients with_first_recipients(const struct edge *e,
+                                                       const struct standby_incident *i,
+                                                       const struct next_step *next,
+                                                       struct standby_recipients own,
+                                                       struct now now, struct arena *a)
+{
+    struct standby_input of;
+    const struct decide_input *in = standby_input(&of, e, i, now);
+    struct contacts all CLEARED_CONTACTS = decide_recipients(in, &next->at);
+    const struct standby_recipients first = standby_recipients_from(e, 0, now.wall_ms, a);
+    struct standby_recipients ret = {.v = ARENA_ARRAY(a, struct standby_recipient, own.n + first.n),
+                                     .n = own.n,
+                                     .step = own.step};
+    size_t added_from = all.n;
+
+    memcpy(ret.v, own.v, own.n * sizeof(*own.v));
+    decide_add_first_recipients(in, next, &all);
+    VEC_EACH (&first, const struct standby_recipient, to) {
+        bool is_added = false;
+
+        for (size_t n = added_from; n < all.n; n++)
+            is_added |= str_eq(all.v[n].target, to->target);
+        if (is_added)
+            ret.v[ret.n++] = *to;
+    }
+    return ret;
+}
+
 /* Writes one round of the standby steps, starting with the next step, in the same form as a global
  * node does. The steps have no times if none is due. */
 static void write_escalation(const struct edge *e, const struct standby_incident *i, struct now now,
@@ -515,24 +562,20 @@ static void write_escalation(const struct edge *e, const struct standby_incident
 
     json_key_object(w, "escalation");
     json_key_array(w, "steps");
+    if (d.unnamed_page_ms < due_ms) {
+        int64_t at_ms = now.wall_ms + max_i64(0, d.unnamed_page_ms - now.mono_ms);
+        const struct standby_recipients all = standby_recipients_from(e, 0, at_ms, a);
+
+        write_step(&all, at_ms, w);
+    }
     for (size_t n = 0; n < steps_n; n++) {
         struct standby_recipients all = standby_recipients_of(e, (first + n) % steps_n, wall_ms, a);
 
         if (all.n == 0)
             continue;
-        json_open_object(w);
-        json_put_u64(w, "step", all.step + 1);
-        if (is_timed)
-            json_put_time(w, "at", wall_ms);
-        json_key_array(w, "pages");
-        VEC_EACH (&all, const struct standby_recipient, to) {
-            json_open_object(w);
-            json_put_nonempty(w, "user", to->user);
-            JSON_PUT(w, KV("receiver", to->receiver->name), KV("after_ms", 0));
-            json_close_object(w);
-        }
-        json_close_array(w);
-        json_close_object(w);
+        if (n == 0 && is_timed && !after_ack && d.unnamed_page_ms >= due_ms)
+            all = with_first_recipients(e, i, &d.next, all, now, a);
+        write_step(&all, is_timed ? wall_ms : TIME_NEVER, w);
         wall_ms += edge_config(e)->federation->standby.delays_ms[all.step];
     }
     json_close_array(w);

@@ -110,8 +110,9 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     struct decision d = decision_of(g, i);
     const char *paused = run_pause_text(d.pause);
     struct next_step next = d.next;
-    int64_t due =
-        next.due_mono_ms != TIME_NEVER ? escalation_forecast_next_wall_ms(g, i) : TIME_NEVER;
+    int64_t due = min_i64(next.due_mono_ms, d.unnamed_page_ms) != TIME_NEVER
+                      ? escalation_forecast_next_wall_ms(g, i)
+                      : TIME_NEVER;
     int64_t ack_ends = d.answers_expire_ms;
     const struct ack *snooze = ack_ends != TIME_NEVER ? ack_current_snooze(i) : NULL;
     struct arena *a CLEARED_ARENA = arena_new(256);
@@ -325,12 +326,10 @@ static void responders_view(struct json_writer *w, const struct incident *i)
     json_close_array(w);
 }
 
-/* Writes each recipient of the step once, even if several roles resolve to them. */
-static void targets_put(struct json_writer *w, const char *key, const struct global *g,
-                        const struct incident *i, const struct position *at)
+/* Writes each recipient of the step once, even if several roles resolve to them. Frees the list. */
+static void targets_put(struct json_writer *w, const char *key, struct contacts recipients)
 {
-    struct contacts all CLEARED_CONTACTS =
-        decide_recipients(DECISION_INPUT(g, i, INPUT_POLICY), at);
+    struct contacts all CLEARED_CONTACTS = recipients;
 
     json_key_array(w, key);
     VEC_EACH (&all, const struct contact, c) {
@@ -351,10 +350,11 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
     struct decision d = decision_of(g, i);
     struct position restart = decide_restart(DECISION_INPUT(g, i, INPUT_POLICY), "");
 
-    if (!i->facts.resolved && d.next.exists)
-        targets_put(w, "next", g, i, &d.next.at);
+    if (!i->facts.resolved && (d.next.exists || d.unnamed_page_ms != NOT_DUE))
+        targets_put(w, "next", decide_next_recipients(DECISION_INPUT(g, i, INPUT_WAKE_UP), &d));
     if (d.answers_expire_ms != TIME_NEVER)
-        targets_put(w, "after_ack", g, i, &restart);
+        targets_put(w, "after_ack",
+                    decide_recipients(DECISION_INPUT(g, i, INPUT_POLICY), &restart));
 }
 
 /* These recipients differ from `next` if a new run is due, because a request continues the old one.

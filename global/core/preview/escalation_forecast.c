@@ -19,6 +19,8 @@ struct forecast {
     struct incident copy;
     struct arena *arena;
     struct next_step next;
+    bool is_unnamed_page; /* M2: a page for unnamed firings comes before `next`, and sets its time.
+                           */
     const char *paused;
 };
 
@@ -29,6 +31,20 @@ static void assume_delivered(struct forecast *f, struct step_page *step_page)
         &f->copy.facts,
         &(struct page_outcome){str_from(step_page->target), step_page->target, step_page->reason},
         true);
+}
+
+static void assume_all_delivered(struct forecast *f)
+{
+    VEC_EACH (&f->copy.facts.step_pages, struct step_page, step_page) {
+        if (step_page_is_pending(step_page))
+            assume_delivered(f, step_page);
+    }
+}
+
+static void assume_named(struct incident *i)
+{
+    i->unnamed_since_mono_ms = 0;
+    i->only_unnamed.is_set = i->relapse.is_set = i->steady.is_set = false;
 }
 
 static void record(struct forecast *f, struct new_facts facts)
@@ -85,6 +101,8 @@ static void wait_for_step(struct forecast *f, int64_t until_mono_ms)
         int64_t due;
 
         f->next = d.next;
+        f->is_unnamed_page = d.unnamed_page_ms != NOT_DUE;
+        f->next.due_mono_ms = min_i64(d.next.due_mono_ms, d.unnamed_page_ms);
         f->paused = run_pause_text(d.pause);
         due = min_i64(f->next.due_mono_ms, until_mono_ms);
         if (due == TIME_NEVER || due <= node_now(f->g).mono_ms)
@@ -114,9 +132,8 @@ static int64_t next_wall_ms(const struct forecast *f)
     return f->next.due_mono_ms != TIME_NEVER ? node_now(f->g).wall_ms : TIME_NEVER;
 }
 
-static void add_step(struct json_writer *w, const struct forecast *f)
+static void add_step(struct json_writer *w, const struct forecast *f, const struct position *at)
 {
-    const struct position *at = &f->copy.facts.shared.at;
     const struct team *team = phase_team(f->g, &f->copy, at->phase);
 
     json_open_object(w);
@@ -131,15 +148,14 @@ static void add_step(struct json_writer *w, const struct forecast *f)
         const struct receiver *to =
             target_receiver(node_config(f->g), str_from(step_page->target), &p);
 
-        if (step_page->done || to == NULL ||
+        if (!step_page_is_pending(step_page) || to == NULL ||
             (step_page_is_requested(step_page) && !at->to_assignee))
             continue;
         json_open_object(w);
         if (p != NULL)
             json_put_str(w, "user", p->user.name);
-        JSON_PUT(
-            w, KV("receiver", to->name),
-            KV("after_ms", max_i64(0, step_page->due_wall_ms - f->copy.facts.shared.step_wall_ms)));
+        JSON_PUT(w, KV("receiver", to->name),
+                 KV("after_ms", max_i64(0, step_page->due_wall_ms - node_now(f->g).wall_ms)));
         json_close_object(w);
     }
     json_close_array(w);
@@ -154,12 +170,24 @@ static void take_step(struct json_writer *w, struct forecast *f)
     facts_cancel_pending_pages(&i->facts);
     record(f, decide_step(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), &f->next));
     i->step_mono_ms = i->step_received_mono_ms = node_now(f->g).mono_ms;
-    i->resumed_mono_ms = i->unnamed_since_mono_ms = 0;
-    i->only_unnamed.is_set = i->relapse.is_set = i->steady.is_set = false;
-    add_step(w, f);
-    VEC_EACH (&i->facts.step_pages, struct step_page, step_page)
-        assume_delivered(f, step_page);
+    i->resumed_mono_ms = 0;
+    assume_named(i);
+    add_step(w, f, &i->facts.shared.at);
+    assume_all_delivered(f);
     i->terminal = unconst(run_end_text(decision_successor(f->g, i).end));
+}
+
+/* Applies the page for unnamed firings to the copy, and writes it as the first step of a run. */
+static void page_unnamed_firings(struct json_writer *w, struct forecast *f)
+{
+    struct incident *i = &f->copy;
+    const struct position first = decide_restart(DECISION_INPUT(f->g, i, INPUT_POLICY), "");
+
+    assume_all_delivered(f);
+    record(f, decide_facts(DECISION_INPUT(f->g, i, INPUT_WAKE_UP), RULE_BIT(RULE_UNNAMED_FIRINGS)));
+    assume_named(i);
+    add_step(w, f, &first);
+    assume_all_delivered(f);
 }
 
 struct forecast_end {
@@ -173,6 +201,10 @@ static struct forecast_end add_steps(struct json_writer *w, struct forecast *f)
 
     for (size_t n = 0;; n++) {
         advance(f);
+        if (f->is_unnamed_page) {
+            page_unnamed_firings(w, f);
+            advance(f);
+        }
         if (f->paused != NULL)
             return (struct forecast_end){"paused", f->paused, TIME_NEVER};
         if (change.wall_ms <= node_now(f->g).wall_ms)

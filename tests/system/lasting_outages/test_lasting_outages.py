@@ -72,3 +72,18 @@ def test_a_step_about_only_new_hosts_also_pages_the_primary(c: Team) -> None:
     c.configure([SHORT_WAIT, *steps("1h", "1s", "1h")])
     wait_for("two pages", PATIENCE_S, lambda: len(paged_for_last_host()) >= 2)
     assert paged_for_last_host() == ["ann/hook", "cleo/hook"]
+
+
+def test_the_forecast_begins_with_the_page_for_a_new_host(c: Team) -> None:
+    c.configure([SHORT_WAIT, *steps("2s", "1h", "1h")])
+    c.fire("a")
+    c.expect(2, "bob", "step")
+    c.configure([{"wait": True, "delay": "10m"}, *steps("1h", "1h", "1h")])
+    c.replace_host("a", "b")
+    incident = c.incident()
+    forecast = incident["escalation"]["steps"][:2]
+    assert [(step["step"], [page["user"] for page in step["pages"]]) for step in forecast] == [(2, ["ann"]), (4, ["cleo"])]
+    assert (incident["next"], incident["next_step_at"]) == (["ann"], forecast[0]["at"])
+    c.configure([{"wait": True, "delay": "2h"}, *steps("1h", "1h", "1h")])
+    incident = c.incident()
+    assert incident["next"] == [page["user"] for page in incident["escalation"]["steps"][0]["pages"]] == ["cleo", "ann"]

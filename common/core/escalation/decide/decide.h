@@ -182,6 +182,8 @@ void decide_add_first_recipients(const struct decide_input *in, const struct nex
 /* Returns the recipients of a page for unnamed firings, which are the assignee or the first paging
  * step. */
 struct contacts decide_first_recipients(const struct decide_input *in);
+/* Returns the recipients of the decision's next page, which may come before its next step. */
+struct contacts decide_next_recipients(const struct decide_input *in, const struct decision *d);
 /* Returns whether the running policy includes the target, based on who is on call now. */
 bool decide_policy_includes(const struct decide_input *in, const char *target);
 

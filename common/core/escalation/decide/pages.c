@@ -287,6 +287,17 @@ void rule_unnamed_firings(const struct decide_input *in, struct new_facts *ret)
     }
 }
 
+struct contacts decide_next_recipients(const struct decide_input *in, const struct decision *d)
+{
+    struct contacts ret;
+
+    if (d->unnamed_page_ms != NOT_DUE)
+        return decide_first_recipients(in);
+    ret = decide_recipients(in, &d->next.at);
+    decide_add_first_recipients(in, &d->next, &ret);
+    return ret;
+}
+
 /* ---- incidents that grow ---- */
 
 /* Pages the current recipients again, without their delayed rules. `again` is the reason for a

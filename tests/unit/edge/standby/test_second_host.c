@@ -209,6 +209,27 @@ static void a_step_about_only_unnamed_hosts_also_pages_the_first_step(void **sta
     teardown(&w);
 }
 
+static void the_forecast_has_the_page_for_an_unnamed_host(void **state UNUSED)
+{
+    for (int is_late = 0; is_late <= 1; is_late++) {
+        const char *steps;
+        char key[KEY_MAX];
+        struct world w;
+
+        page_first_host(&w, key);
+        run(&w, (is_late ? 280 : 10) * MS_PER_S);
+        fire(&w, HOST("b"), true);
+        run(&w, 3 * MS_PER_S);
+        fire(&w, HOST("a"), false);
+        run(&w, 3 * MS_PER_S);
+        steps = strstr(request_with_key(&w, 0, key, "GET", incident(), "")->body.p,
+                       is_late ? "\"steps\":[{\"step\":2," : "\"steps\":[{\"step\":1,");
+        assert_non_null(steps);
+        assert_non_null(memmem(steps, strcspn(steps, "]"), "\"sms\"", strlen("\"sms\"")));
+        teardown(&w);
+    }
+}
+
 static void an_answer_covers_the_hosts_that_its_view_listed(void **state UNUSED)
 {
     for (size_t edge = 0; edge < 2; edge++) {
@@ -246,6 +267,7 @@ int main(void)
         cmocka_unit_test(a_host_does_not_join_a_run_whose_hosts_have_recovered),
         cmocka_unit_test(the_first_step_is_paged_when_only_unnamed_hosts_remain),
         cmocka_unit_test(a_step_about_only_unnamed_hosts_also_pages_the_first_step),
+        cmocka_unit_test(the_forecast_has_the_page_for_an_unnamed_host),
         cmocka_unit_test(an_answer_covers_the_hosts_that_its_view_listed),
     };
 

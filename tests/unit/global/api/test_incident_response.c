@@ -289,6 +289,19 @@ static void a_running_policy_continues_when_an_old_acknowledgement_expires(void 
     world_clear(&w);
 }
 
+static void the_forecast_includes_the_page_for_an_unnamed_alert(void **state UNUSED)
+{
+    struct world w;
+
+    start_paging(&w, ONE_NODE_CONFIG);
+    run_seconds(&w, 10);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+    assert_non_null(strstr(show(&w), "\"next\":[\"pager\"]"));
+    follow_forecast(&w, 5);
+    world_clear(&w);
+}
+
 static void a_silenced_incident_has_no_due_pages(void **state UNUSED)
 {
     struct world w;
@@ -331,6 +344,7 @@ int main(void)
         cmocka_unit_test(the_next_step_has_the_urgency_of_its_due_time),
         cmocka_unit_test(an_acknowledgement_times_out_after_a_page_about_new_alerts),
         cmocka_unit_test(a_running_policy_continues_when_an_old_acknowledgement_expires),
+        cmocka_unit_test(the_forecast_includes_the_page_for_an_unnamed_alert),
         cmocka_unit_test(a_silenced_incident_has_no_due_pages),
         cmocka_unit_test(a_removed_user_is_not_the_assignee),
     };
