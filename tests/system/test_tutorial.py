@@ -38,6 +38,8 @@ def follow_tutorial(directory):
         assert run("demo/tocsinctl incidents list --state acknowledged").count("TestPage") == 1
         block = re.search(r"# prometheus.yml\n(.*?)```", TUTORIAL, re.DOTALL).group(1)
         assert Path(directory, "demo/prometheus.dc1.yml").read_text().endswith(block)
+        logs = [path.read_text() for path in Path(directory).rglob("log")]  # The last command deletes them.
+        assert len(logs) >= 2 and not any("inconsistent state" in log for log in logs), logs
     finally:
         stopped = run(re.search(r"## Clean up\n\n```sh\n(.*?)```", TUTORIAL, re.DOTALL).group(1))
     assert stopped.count("Stopped") == 3
