@@ -9,7 +9,7 @@ phase() {
     local start=$(($(date +%s) - started))
     local TIMEFORMAT="$start %0R %0U %0S $1"
     printf '== %4ds  %s\n' "$start" "$1"
-    { time "${@:2}" 2>&3; } 3>&2 2>>"$times/phases"
+    (time "${@:2}" 2>&3) 3>&2 2>>"$times/phases" # Without the subshell, a job that ends meanwhile would add its CPU time.
 }
 
 # start_job NAME COMMAND…: Runs a command or an exported function in the background, with its output in build/times/NAME.log. It gets
