@@ -3,6 +3,8 @@
 #include "common/core/monitoring/silence_reach.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
+#include "global/core/incident/incident.h"
+#include "global/core/inhibition/inhibition.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/sites/reported_alerts.h"
@@ -10,6 +12,8 @@
 #include "global/core/sites/stream_site_tables.h"
 
 #define SITES_NAMED_MAX 20
+/* The current inhibitions say little about a silence that starts later than this. */
+#define STARTS_SOON_MS MS_PER_H
 
 /* ---- Site matchers ---- */
 
@@ -147,6 +151,34 @@ static struct str breadth_warning(const struct global *g, const struct silence *
     return STR_EMPTY;
 }
 
+/* ---- Sources of inhibitions ---- */
+
+static struct str inhibition_warning(const struct global *g, const struct silence *s,
+                                     struct arena *a)
+{
+    const struct incident *example = NULL;
+
+    if (s->starts_wall_ms > node_now(g).wall_ms + STARTS_SOON_MS)
+        return STR_EMPTY;
+    size_t n = inhibitions_ended_by(g, s, &example);
+
+    if (n == 0)
+        return STR_EMPTY;
+    return arena_fmt(a,
+                     "this silence lets the inhibited incident %.8s%s page, because a silenced "
+                     "alert does not inhibit other incidents; acknowledge or snooze the source "
+                     "instead, or also silence the inhibited alerts",
+                     example->id, n > 1 ? arena_fmt(a, " and %zu more", n - 1).p : "");
+}
+
+/* ---- All warnings ---- */
+
+struct str join_warnings(struct str first, struct str second, struct arena *a)
+{
+    return arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(first),
+                     first.n > 0 && second.n > 0 ? "; " : "", STR_ARG(second));
+}
+
 struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a)
 {
     struct str warning = matcher_warning(g, s, a);
@@ -155,6 +187,5 @@ struct str silence_match_warning(const struct global *g, const struct silence *s
 
     if (breadth.n == 0)
         breadth = breadth_warning(g, s, STR("page"), a);
-    return arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(warning),
-                     warning.n > 0 && breadth.n > 0 ? "; " : "", STR_ARG(breadth));
+    return join_warnings(join_warnings(warning, breadth, a), inhibition_warning(g, s, a), a);
 }

@@ -257,12 +257,6 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
     return false;
 }
 
-static struct str join_warnings(struct str first, struct str second, struct arena *a)
-{
-    return arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(first),
-                     first.n > 0 && second.n > 0 ? "; " : "", STR_ARG(second));
-}
-
 static struct str other_teams_warning(const struct global *g, const struct silence *s,
                                       struct arena *a)
 {

@@ -338,6 +338,43 @@ size_t inhibited_count(const struct global *g)
     return node_modules(g)->inhibitions->inhibited_n;
 }
 
+size_t inhibitions_ended_by(const struct global *g, const struct silence *s,
+                            const struct incident **ret_example)
+{
+    if (inhibited_count(g) == 0)
+        return 0;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct rule_index *trial = rule_index_new(node_config(g));
+    struct {
+        struct index_entry **v;
+        size_t n, cap;
+    } entries = {0};
+    size_t ended = 0;
+
+    rule_index_assume_silence(trial, s);
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->inhibition.entry == NULL)
+            continue;
+        struct index_entry *e = ARENA_NEW(a, struct index_entry);
+
+        *e = (struct index_entry){.incident = i, .rank = RANK_NONE};
+        rule_index_update(g, trial, e, i->inhibition.active && !incident_acked(i));
+        rule_index_set_rank(trial, e, i->inhibition.entry->index.rank);
+        *VEC_PUSH(&entries) = e;
+    }
+    VEC_EACH (&entries, struct index_entry *, e) {
+        if ((*e)->targets.n == 0 || rule_index_covers(*e, BIT(RANK_ACTIVE), NULL))
+            continue;
+        *ret_example = (*e)->incident;
+        ended++;
+    }
+    VEC_EACH (&entries, struct index_entry *, e)
+        rule_index_remove(trial, *e);
+    VEC_CLEAR(&entries);
+    rule_index_free(trial);
+    return ended;
+}
+
 static int by_id_and_rule(const void *a, const void *b)
 {
     const struct index_match *x = a, *y = b;

@@ -26,6 +26,7 @@ struct incident;
 struct index_matches;
 struct inhibitions;
 struct out;
+struct silence;
 
 struct inhibitions *inhibitions_new(void);
 /* Frees the state. All incidents must have been freed. */
@@ -45,6 +46,10 @@ void inhibitions_run(struct global *g, struct out *out);
 int64_t inhibitions_next_ms(const struct global *g);
 
 size_t inhibited_count(const struct global *g);
+/* Counts the unacknowledged incidents whose inhibition the silence would end, because it covers
+ * their sources but not their own alerts. If there are any, *ret_example is one of them. */
+size_t inhibitions_ended_by(const struct global *g, const struct silence *s,
+                            const struct incident **ret_example);
 /* These functions store the incidents that inhibit `i`, or that `i` inhibits, in the empty list
  * *ret. The result is sorted by ID and has no duplicates. */
 void inhibition_sources(const struct incident *i, struct index_matches *ret);

@@ -2,9 +2,11 @@
 
 #include "common/base/vec.h"
 #include "common/core/mute/match_index.h"
+#include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
+#include "global/core/silences/silence_teams.h"
 #include "global/core/sites/reported_alerts.h"
 
 #include <assert.h>
@@ -51,6 +53,7 @@ struct indexed_rule {
 
 struct rule_index {
     const struct global_config *config;
+    const struct silence *assumed; /* NULL in the index that decides on pages. */
     struct indexed_rule *rules;
     struct match_index *by_source, *by_target;
     struct slot *slots;
@@ -268,6 +271,18 @@ static bool is_outdated(const struct report *report)
     return (report->doubted && report_stale(report)) || report_resolved_elsewhere(report) != NULL;
 }
 
+void rule_index_assume_silence(struct rule_index *ix, const struct silence *s)
+{
+    ix->assumed = s;
+}
+
+static bool is_assumed_silenced(const struct global *g, const struct rule_index *ix,
+                                const struct index_entry *e, struct labels l)
+{
+    return ix->assumed != NULL && matchers_match(&ix->assumed->sets[0], l) &&
+           silence_covers_team(ix->config, ix->assumed, incident_team_for(g, e->incident, l));
+}
+
 void rule_index_update(const struct global *g, struct rule_index *ix, struct index_entry *e,
                        bool may_be_target)
 {
@@ -277,7 +292,8 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
 
     begin_sources(e);
     drop_targets(ix, e, true);
-    if (e->incident->system != NULL) {
+    if (e->incident->system != NULL &&
+        !is_assumed_silenced(g, ix, e, e->incident->system->labels)) {
         struct labels l = system_labels(ix, e->incident->system->labels);
 
         if (!system_alert_is_manual(e->incident->system))
@@ -285,7 +301,7 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
         is_target = is_target && add_target_alert(ix, e, l);
     }
     TAILQ_FOREACH (report, &e->incident->holding, holding_link) {
-        if (report_suppressed(report))
+        if (report_suppressed(report) || is_assumed_silenced(g, ix, e, report->s.labels))
             continue;
         has_audible = true;
         if (!is_outdated(report))
@@ -293,6 +309,8 @@ void rule_index_update(const struct global *g, struct rule_index *ix, struct ind
         is_target = is_target && add_target_alert(ix, e, report->s.labels);
     }
     TAILQ_FOREACH (report, &e->incident->reports, incident_link) {
+        if (is_assumed_silenced(g, ix, e, report->s.labels))
+            continue;
         /* Targets also wait for a source whose edge has yet to report the end of a silence. */
         if ((report->holds_open && !has_audible && report->silenced_by_copy && !report->silenced) ||
             (report->stopped_mono_ms != 0 &&

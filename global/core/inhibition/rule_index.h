@@ -19,6 +19,7 @@
 struct global;
 struct incident;
 struct rule_index;
+struct silence;
 struct source_link;
 struct target_link;
 
@@ -61,6 +62,8 @@ struct index_matches { /* Must be zero-initialized, and freed with VEC_CLEAR. */
 struct rule_index *rule_index_new(const struct global_config *c);
 /* Frees the index. All entries must have been removed. Accepts NULL. */
 void rule_index_free(struct rule_index *ix);
+/* Makes later updates leave out the alerts that the silence would cover. The index borrows it. */
+void rule_index_assume_silence(struct rule_index *ix, const struct silence *s);
 
 /* Adds or updates the entry from its incident's unsuppressed alerts. If `may_be_target` is false,
  * the incident is indexed only as a source. Manual incidents, and alerts that another edge of their
