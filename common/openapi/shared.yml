@@ -738,6 +738,7 @@ components:
         url: {<<: *text, description: The URL of `node`.}
         unreachable_node: {<<: *text, description: An unreachable global node that may still be paging for a manual incident.}
         paging: {type: string, description: The users and receivers that the request pages first.}
+        warning: {type: string, description: Names the silences that no longer apply after a reassignment.}
         cut_off:
           <<: *texts
           description: The sites that have not received the action. If they are on standby, also acknowledge the incident on their edges.

@@ -45,8 +45,11 @@ static int print_result(const char *id, const struct incident_verb *v,
     struct buf unreachable CLEARED = BUF_EMPTY;
     struct str node = am_text_of(response->json, "unreachable_node");
     struct str paging = am_text_of(response->json, "paging");
+    struct str warning = am_text_of(response->json, "warning");
     bool snoozes = strcmp(v->name, "snooze") == 0, acks = snoozes || strcmp(v->name, "ack") == 0;
 
+    if (warning.n > 0)
+        cli_warn("incident %s: " STR_FMT, id, STR_ARG(warning));
     if (response->status == 200) {
         printf("incident %s: %s%s" STR_FMT "\n", id, v->done, paging.n > 0 ? "; paging " : "",
                STR_ARG(paging));

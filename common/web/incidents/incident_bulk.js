@@ -8,7 +8,7 @@ import { banner, button, dialog, field, sentence } from "../lib/ui.js";
 /**
  * @typedef {import("./incident_table.js").Row} Row
  * @typedef {{action: keyof typeof DONE, total: number, unconfirmed: number, failures: {title: string, reason: string}[],
- *   skipped?: number, shown?: boolean}} Result
+ *   warnings?: {title: string, reason: string}[], skipped?: number, shown?: boolean}} Result
  */
 
 const DONE = { ack: "Acknowledged", snooze: "Snoozed", resolve: "Resolved", reassign: "Reassigned", note: "Added the note to" };
@@ -95,6 +95,7 @@ async function applyToAll(action, incidents, body) {
         if (fatal) throw fatal;
         const response = await callApi(`api/v1/incidents/${encodeURIComponent(incident.id)}/${action}`, isAnswer ? { ...body, skip_suppressed: true } : body);
         if (response.effective === false) result.unconfirmed++;
+        if (response.warning) (result.warnings ??= []).push({ title: fullTitle(incident), reason: response.warning });
         selected.delete(incident.id);
       } catch (e) {
         if (e instanceof ApiError && (e.status === 0 || e.status === 401)) fatal = e;
@@ -171,23 +172,28 @@ export function bulkBar(rows, run, redraw, extend) {
     ...(incidents.length ? [element("div", { class: "acts" }, ...actionButtons(incidents, run))] : []));
 }
 
-/** @param {Result["failures"]} failures */
-function failureList(failures) {
-  return element("ul", { tabindex: "0", "aria-label": "Failures" }, ...failures.map(({ title, reason }) =>
+/**
+ * @param {string} label
+ * @param {Result["failures"]} items
+ */
+function reasonList(label, items) {
+  return element("ul", { tabindex: "0", "aria-label": label }, ...items.map(({ title, reason }) =>
     element("li", {}, element("strong", {}, title), `: ${sentence(reason)}`)));
 }
 
 /** Reports the result of the last bulk action. */
 export function bulkResult() {
   if (!lastResult) return [];
-  const { action, total, skipped, unconfirmed, failures } = lastResult;
-  const result = banner(failures.length || unconfirmed ? "warning" : "fine",
+  const { action, total, skipped, unconfirmed, failures, warnings } = lastResult;
+  const needsAttention = failures.length || unconfirmed || warnings;
+  const result = banner(needsAttention ? "warning" : "fine",
     `${DONE[action]} ${failures.length ? `${total - failures.length} of ` : ""}${count(total, "incident")}.`,
     skipped ? ` Skipped ${count(skipped, "suppressed incident")}. To respond to a suppressed incident, open it.` : "",
     unconfirmed ? ` For ${count(unconfirmed, "incident")}, the change has not reached all nodes yet${action === "note" ? "" : ", so another page may still be sent"}.` : "",
-    ...(failures.length ? [` The action failed for ${count(failures.length, "incident")}:`, failureList(failures)] : []));
+    ...(warnings ? [reasonList("Warnings", warnings)] : []),
+    ...(failures.length ? [` The action failed for ${count(failures.length, "incident")}:`, reasonList("Failures", failures)] : []));
   result.id = "bulk-result";
-  if (failures.length || unconfirmed) {
+  if (needsAttention) {
     result.setAttribute("role", "alert");
     // The user may have scrolled far down the list, and must not miss a failure.
     if (!lastResult.shown) requestAnimationFrame(() => document.getElementById(result.id)?.scrollIntoView({ block: "nearest" }));

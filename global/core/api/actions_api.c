@@ -6,6 +6,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/model/incident_actions.h"
 #include "global/core/access/authorize.h"
+#include "global/core/api/reassign_warning.h"
 #include "global/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
@@ -59,8 +60,10 @@ static void submit(struct global *g, const struct engine_request *r, struct inci
     if (request_check(g, i, d, &err) < 0) {
         out_reply_error(out, r->id, 409, "%s", err.text);
     } else if (pending_write_may_begin(g, r, out)) {
+        struct str warning = reassign_warning(g, i, d, out_arena(out));
+
         request_apply(g, i, d, out);
-        action_answer_later(g, r->id, i, d);
+        action_answer_later(g, r->id, i, d, warning);
     }
 }
 
@@ -71,7 +74,7 @@ void incident_post_note(struct global *g, const struct engine_request *r, struct
 
     if (read_comment(g, r, 1, &d, out) && pending_write_may_begin(g, r, out)) {
         (void)action_record(g, i, &d, out);
-        action_answer_later(g, r->id, i, &d);
+        action_answer_later(g, r->id, i, &d, STR_EMPTY);
     }
 }
 

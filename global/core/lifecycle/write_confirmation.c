@@ -37,6 +37,7 @@ struct incident_write {
     char asker[IDENTITY_NAME_MAX + 1];      /* The node that waits for this node's confirmation. */
     ack_answer_fn answer;                   /* NULL for a JSON response. */
     char recipients[sizeof(((struct incident_action *)0)->recipients)];
+    struct str warning; /* Its bytes follow this struct in the same allocation. */
     /* This node was the paging node when it accepted the ack, so a lapsed paging duty may still be
      * renewed. */
     bool was_paging_node;
@@ -48,11 +49,14 @@ struct incident_write {
 _Static_assert(sizeof(((struct incident_action *)0)->id) <= sizeof(((struct ack *)0)->id),
                "incident_write.id must hold the ID of an action");
 
-static struct incident_write *add(struct global *g, struct pending_write write, struct str incident,
-                                  struct str id)
+static struct incident_write *add_with_warning(struct global *g, struct pending_write write,
+                                               struct str incident, struct str id,
+                                               struct str warning)
 {
-    struct incident_write *w = xcalloc(1, sizeof(*w));
+    struct incident_write *w = xcalloc(1, sizeof(*w) + warning.n + 1);
 
+    str_copy((char *)(w + 1), warning.n + 1, warning);
+    w->warning = (struct str){(char *)(w + 1), warning.n};
     w->write = write;
     if (write.ops->confirmed != NULL)
         w->write.until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS;
@@ -60,6 +64,12 @@ static struct incident_write *add(struct global *g, struct pending_write write, 
     str_copy(w->id, sizeof(w->id), id);
     pending_write_add(g, &w->write);
     return w;
+}
+
+static struct incident_write *add(struct global *g, struct pending_write write, struct str incident,
+                                  struct str id)
+{
+    return add_with_warning(g, write, incident, id, STR_EMPTY);
 }
 
 static struct incident_write *next(const struct global *g, const struct pending_write_ops *ops,
@@ -101,6 +111,7 @@ static void answer_json(struct global *g, const struct pending_write *write,
     json_put_bool(json, "effective", confirmed);
     if (((const struct incident_write *)write)->recipients[0] != '\0')
         JSON_PUT(json, KV("paging", ((const struct incident_write *)write)->recipients));
+    json_put_nonempty(json, "warning", ((const struct incident_write *)write)->warning);
     if (!confirmed && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
         pager = global_config_find_node(node_config(g), winner);
     if (pager != NULL) {
@@ -506,12 +517,13 @@ static const struct pending_write_ops action_request_ops = {.confirmed = action_
                                                             .answer = answer_json};
 
 void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
-                         const struct incident_action *d)
+                         const struct incident_action *d, struct str warning)
 {
     struct pending_write write = {.ops = &action_request_ops, .request_id = request_id};
     struct str id = {d->id, strlen(d->id)};
+    struct incident_write *w = add_with_warning(g, write, incident_id(i), id, warning);
 
-    memcpy(add(g, write, incident_id(i), id)->recipients, d->recipients, sizeof(d->recipients));
+    memcpy(w->recipients, d->recipients, sizeof(d->recipients));
 }
 
 /* ---- requests that wait for a manual incident to be replicated ---- */

@@ -63,9 +63,9 @@ typedef void (*acks_answer_fn)(struct global *g, uint64_t request_id,
 void acks_answer_later(struct global *g, uint64_t request_id, struct incident *const *v, size_t n,
                        struct str user, const struct ack_counts *counts, acks_answer_fn answer);
 /* Answers the request once the action is stored, and has reached the paging node or the wait has
- * timed out. */
+ * timed out. The response includes `warning` unless it is empty. */
 void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
-                         const struct incident_action *d);
+                         const struct incident_action *d, struct str warning);
 /* Answers a request for a manual incident once the incident is stored, and another node or an edge
  * has stored it too or the wait has timed out. */
 void creation_answer_later(struct global *g, uint64_t request_id, struct incident *i,

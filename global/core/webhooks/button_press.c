@@ -122,7 +122,7 @@ static void await_confirmation(struct global *g, const struct button_press *p,
     w.origin.message = arena_str(w.arena, o->message);
     *VEC_PUSH(&t->waiting) = w;
     if (e->escalation != NULL)
-        action_answer_later(g, w.internal_id, e->incidents[0], e->escalation);
+        action_answer_later(g, w.internal_id, e->incidents[0], e->escalation, STR_EMPTY);
     else
         acks_answer_later(g, w.internal_id, e->incidents, e->incidents_n, p->user,
                           &(struct ack_counts){0}, on_acks_settled);
