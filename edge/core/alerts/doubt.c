@@ -7,12 +7,19 @@
 
 #include <assert.h>
 
+/* The last firing post before a sender's explicit resolve. It is used only for the status check. */
+struct resolved_firing {
+    uint32_t sender;
+    int64_t starts_wall_ms, ends_wall_ms;
+};
+
 struct tracked_alert {
     struct alert *alert;
     struct replica_reports reports;
     int64_t ends_mono_ms;   /* See doubt_ends_mono. Unused while it is reported firing. */
     struct heap_node timer; /* The end of that state, or of the wait for a replica. */
     struct paging_times times;
+    struct resolved_firing resolved;
     bool unsaved;
     UT_hash_handle hh;
 };
@@ -22,6 +29,7 @@ struct edge_doubts {
     bool is_isolated; /* See doubt_set_isolated. */
     struct heap timers;
     uint64_t expired, contradicted;
+    int64_t confused_mono_ms; /* See doubt_replicas_confused_mono. */
 };
 
 struct edge_doubts *edge_doubts_new(void)
@@ -29,6 +37,7 @@ struct edge_doubts *edge_doubts_new(void)
     struct edge_doubts *t = xcalloc(1, sizeof(*t));
 
     heap_init(&t->timers);
+    t->confused_mono_ms = INT64_MIN;
     return t;
 }
 
@@ -230,6 +239,36 @@ static bool has_skipped_resolve(const struct tracked_alert *t, const struct repl
     return false;
 }
 
+/* A delayed post can look like a resolve or like its reversal. A resolve therefore counts only if
+ * it moves endsAt backward, and a reversal only if its endsAt is later than before that resolve. */
+static void detect_confused_replicas(struct edge *e, struct tracked_alert *t,
+                                     const struct replica_report *post, struct now now)
+{
+    if (post->ends_wall_ms > now.wall_ms + EARLY_RESOLVE_MAX_MS) {
+        if (post->sender == t->resolved.sender &&
+            post->starts_wall_ms == t->resolved.starts_wall_ms &&
+            post->ends_wall_ms > t->resolved.ends_wall_ms) {
+            edge_modules(e)->doubts->confused_mono_ms = now.mono_ms;
+            t->resolved = (struct resolved_firing){0};
+        }
+        return;
+    }
+    for (size_t i = 0; i < t->reports.n; i++) {
+        const struct replica_report *last = &t->reports.v[i];
+
+        if (last->sender == post->sender && last->starts_wall_ms == post->starts_wall_ms &&
+            last->state == REPLICA_FIRING && !last->is_from_peer &&
+            last->ends_wall_ms > post->ends_wall_ms)
+            t->resolved =
+                (struct resolved_firing){last->sender, last->starts_wall_ms, last->ends_wall_ms};
+    }
+}
+
+int64_t doubt_replicas_confused_mono(const struct edge *e)
+{
+    return edge_modules(e)->doubts->confused_mono_ms;
+}
+
 enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_change change,
                                 const struct engine_request *r, const struct alert_input *in,
                                 struct now now)
@@ -245,6 +284,7 @@ enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_chan
         .until_mono_ms = a->firing && a->extended ? a->until_mono_ms
                                                   : now.mono_ms + in->ends_wall_ms - now.wall_ms};
 
+    detect_confused_replicas(e, t, &post, now);
     /* M1, M8: the replica may have restarted, or its resolve may have reached only the peers. An
      * isolated edge cannot find out, so the firing is new, and all earlier reports are outdated. */
     if (edge_modules(e)->doubts->is_isolated && has_skipped_resolve(t, &post)) {

@@ -64,4 +64,7 @@ int64_t paging_ends_wall_ms(const struct edge *e, const struct alert *a);
 /* Returns the reports for the alert's row, or NULL if it has none. */
 const struct row_reports *doubt_row(const struct edge *e, const struct alert *a, struct now now,
                                     struct arena *arena);
+/* Returns when a sender last continued a firing that it had resolved, or INT64_MIN. One evaluator
+ * never does that, so the sender consists of replicas that the edge cannot tell apart. */
+int64_t doubt_replicas_confused_mono(const struct edge *e);
 void doubt_metrics(const struct edge *e, struct metrics *m);

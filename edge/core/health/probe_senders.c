@@ -84,6 +84,20 @@ static void check_vmalert(const struct alert *a, struct str site, struct finding
                      STR_ARG(site));
 }
 
+static void check_confused_replicas(const struct edge *e, struct str site, struct now now,
+                                    struct findings *f)
+{
+    if (doubt_replicas_confused_mono(e) > now.mono_ms - MS_PER_DAY)
+        findings_add(
+            f, CHECK_SENDERS, CHECK_WARNING,
+            "Give the replicas distinct external URLs, for example with Prometheus' flag "
+            "--web.external-url.",
+            "In the last 24 hours, a sender at site " STR_FMT
+            " resolved an alert and then sent it again with the same start time. Its replicas seem "
+            "to share an address and an external URL, so a missed scrape can cause an extra page.",
+            STR_ARG(site));
+}
+
 /* Returns whether the sender has repeated the alert to this edge, which forwards it. */
 static bool is_repeated_here(const struct alert *a)
 {
@@ -133,6 +147,7 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
     struct alert *a;
 
     post_sample_write(w, &sample);
+    check_confused_replicas(e, site, now, f);
     for (size_t n = 0, place = 0; n < SCANNED_MAX && alerts_next(edge_alerts(e), &place, &a, 1) > 0;
          n++) {
         has_posts |= a->posted && !a->from_peer;

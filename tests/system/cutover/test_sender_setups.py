@@ -101,3 +101,25 @@ def test_the_replica_label_is_not_dropped(d):
     for name in "ab":
         send_twice(d, {"replica": name}, server=name)
     d.expect("warning", "differ only in the label replica.*labeldrop")
+
+
+def test_replicas_share_an_address_and_an_external_url(d):
+    times = {seconds: moment(seconds) for seconds in (-900, -60, -30, -10, 600, 660)}
+
+    def send(name, *posts, agent="Prometheus/3.0"):
+        for (server, starts, ends), edge in itertools.product(posts, ("e1", "e2")):
+            alert = {"labels": {"alertname": name, "team": "web", "severity": "page"}, "startsAt": times[starts], "endsAt": times[ends],
+                     "generatorURL": f"http://{server}.example.org/graph?expr=up"}
+            assert request(d.url(f"fra1/{edge}") + "/api/v2/alerts", [alert], headers={"User-Agent": agent})[0] == 200
+
+    firing, resolved, repeated = ("a", -900, 600), ("a", -900, -30), ("a", -900, 660)
+    send("Relapse", firing, resolved, ("a", -10, 660))
+    send("Restart", firing, ("a", -10, 660))
+    send("DistinctUrls", firing, ("b", -900, 600), resolved, ("b", -900, 660))
+    send("DistinctStarts", firing, ("a", -60, 600), resolved, ("a", -60, 660))
+    send("ExpiredInTransit", ("a", -900, -60), ("a", -900, -30), firing)
+    send("RetriedByProxy", firing, resolved, firing)
+    send("Script", firing, resolved, repeated, agent="curl/8.0")
+    d.expect("ok")
+    send("Twins", firing, firing, resolved, repeated)
+    assert len(d.expect("warning", "share an address and an external URL.*distinct external URLs")) == 1
