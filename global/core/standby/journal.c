@@ -155,6 +155,12 @@ static bool continues_listed(const struct standby_report *d, const struct report
            (report->s.gap_in_doubt || (or_refired && (is_kept || is_short)));
 }
 
+/* Only an edge fills the whole ID with hexadecimal digits (docs/formats/federation.md). */
+bool standby_ack_is_from_edge(const struct standby_report *d)
+{
+    return strspn(d->r.ack.id, "0123456789abcdef") == sizeof(d->r.ack.id) - 1;
+}
+
 bool standby_report_covers(const struct standby_report *d, const struct report *report,
                            bool or_refired)
 {

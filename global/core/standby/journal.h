@@ -59,6 +59,9 @@ void standby_reports_clear(struct site *site); /* Frees all standby reports of t
 /* Returns the site's report for a standby ID, or NULL if there is none. */
 struct standby_report *standby_report_find(const struct site *site, const char *id);
 
+/* Returns whether an edge accepted the report's acknowledgement. Edges also report the
+ * acknowledgements that they have copied from the global tier. */
+bool standby_ack_is_from_edge(const struct standby_report *d);
 /* Returns whether the standby report `d` lists the firing ID of `report` as acknowledged. */
 bool standby_report_covers(const struct standby_report *d, const struct report *report,
                            bool or_refired);

@@ -101,9 +101,10 @@ static bool is_better_match(const struct report *report, const struct report *th
 void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_report *d,
                               struct out *out)
 {
-    struct str text = d->r.ack.comment[0] != '\0' ? str_from(d->r.ack.comment)
-                                                  : STR("at the site while it was on standby");
+    struct str text = str_from(d->r.ack.comment);
 
+    if (text.n == 0 && standby_ack_is_from_edge(d))
+        text = STR("at the site while it was on standby");
     if (d->r.ack.snoozed)
         text = snooze_describe_utc(out_arena(out), standby_snooze_end_wall_ms(&d->r.ack), text);
     backdate(g, i, d->r.ack.at_wall_ms);

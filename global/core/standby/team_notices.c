@@ -83,7 +83,7 @@ static void add_report(struct items *all, const struct report *report, struct ar
         return;
     d = standby_report_of(report);
     ack = d != NULL ? ack_find(report->incident, str_from(d->r.ack.id)) : NULL;
-    if (ack != NULL && !ack->revoked)
+    if (ack != NULL && !ack->revoked && standby_ack_is_from_edge(d))
         *ARENA_PUSH(a, all) = (struct item){report->incident, &d->r.ack};
 }
 

@@ -21,7 +21,8 @@ static void report_ack(struct world *w, const char *user)
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"" UUID_A
                    "\",\"mirrors\":[],\"standby\":[{\"incident\":\"%s\","
-                   "\"ack\":\"a1\",\"ack_by\":\"%s\",\"ack_at_ms\":%ld}]}",
+                   "\"ack\":\"0123456789abcdef0123456789abcdef\","
+                   "\"ack_by\":\"%s\",\"ack_at_ms\":%ld}]}",
                    id, user, w->now.wall_ms);
     assert_int_equal(world_status(w, world_post(w, fra_e1, "journal", body)), 200);
 }
