@@ -94,7 +94,7 @@ fetch_package_locked() {
     mkdir -p "$new"
     if [ "$name" = prometheus-alertmanager ] && ! is_debian_12; then # The compatibility tests describe its version 0.25.
         (cd "$new" && download_from_debian_12 "$name") || return 1
-    elif ! (cd "$new" && apt-get download -qq "$name" >/dev/null 2>&1); then
+    elif ! (cd "$new" && apt-get download -qq ${TOCSIN_APT_INDEX:+-o "Dir::Cache::pkgcache=$TOCSIN_APT_INDEX"} "$name" >/dev/null 2>&1); then
         quietly as_root apt-get update -qq || return 1
         (cd "$new" && quietly apt-get download -qq "$name") || {
             echo "apt-get could not download the package $name" >&2
