@@ -181,8 +181,8 @@ def test_a_sent_page_is_marked_and_asks_for_no_reply(service, tmp_path):
 def test_a_sent_test_cannot_resolve_the_real_alert_group(service, tmp_path):
     where = write(tmp_path, f"{{url: 'http://{service[0]}/'}}")
     firing, resolved = (json.loads(send(service, "team", where, *more)) for more in ([], ["--resolved"]))
-    assert firing["groupKey"] == resolved["groupKey"] == '{}:{alertname="ReplicaLag", tocsin_test="TEST"}'
-    assert firing["groupLabels"] == {"alertname": "ReplicaLag", "tocsin_test": "TEST"}
+    assert firing["groupKey"] == resolved["groupKey"] == '{}:{alertname="ReplicaLag", receiver_test="TEST"}'
+    assert firing["groupLabels"] == {"alertname": "ReplicaLag", "receiver_test": "TEST"}
     assert firing["commonAnnotations"] == {"description": "TEST: It is behind"}
     assert firing["alerts"][0]["fingerprint"] not in ctl("team", *ALERT, where).stdout
 

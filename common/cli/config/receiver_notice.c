@@ -13,7 +13,7 @@
 #include <errno.h>
 
 #define SAMPLE_NAME "ReceiverTest"
-#define TEST_LABEL "tocsin_test"
+#define TEST_LABEL "receiver_test"
 #define TEST_VALUE "TEST"
 
 /* ---- the alert ---- */
