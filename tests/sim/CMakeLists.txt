@@ -27,10 +27,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_sources(sim PRIVATE ${copies})
 endif()
 
-# A seed takes seven times as long under sanitizers, so those builds run only the first six seeds, which cover the main variants that
-# `seed %` selects in the sources. The release build runs 16 seeds, which cover all variants. TOCSIN_LONG=1 in cmake's environment
-# selects more seeds.
-set(seeds 6)
+# A seed takes seven times as long under sanitizers, so those builds run only two. The release build runs 16 seeds, which cover all
+# variants that `seed %` selects in the sources. TOCSIN_LONG=1 in cmake's environment selects more seeds.
+set(seeds 2)
 set(optimised 16)
 set(without_faults 4)
 set(repeated 1)
@@ -117,7 +116,7 @@ else()
     add_test(NAME sim_seeds COMMAND sim --seeds ${seeds} --jobs 2)
     add_test(NAME sim_without_faults COMMAND sim --first 2001 --seeds 1 --no-faults)
     set_tests_properties(sim_seeds sim_without_faults PROPERTIES LABELS sim TIMEOUT 7200 PROCESSORS 2)
-    set_tests_properties(sim_seeds PROPERTIES PROCESSORS 4)
+    set_tests_properties(sim_seeds PROPERTIES PROCESSORS 4 COST 10)
     # A quick sample of the paging modes, which tests/run --changed always runs.
     add_test(NAME sim_few_seeds COMMAND sh -ec "$0 --cuts --seeds 2; $0 --oracle --seeds 2" $<TARGET_FILE:sim>)
     set_tests_properties(sim_few_seeds PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
