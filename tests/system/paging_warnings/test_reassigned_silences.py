@@ -2,7 +2,7 @@
 from contextlib import closing
 
 from browser import Browser
-from cluster import PASSWORD, USER
+from cluster import PASSWORD, USER, wait_for
 from two_teams import two_teams
 
 
@@ -36,5 +36,6 @@ def test_the_incident_view_and_the_list_show_the_warning(tmp_path):
                                       ("incidents", [f"#select-{d.incident('InList')}", "#bulk-reassign"], "Reassigned 1 incident.")]:
             screen.open(f"{d.url('g1')}/#/{view}")
             for selector in *buttons, "#target option[value='network']", "#dialog-submit":
+                wait_for(selector, 60, lambda s=selector: screen.run("return document.querySelector(arguments[0]) !== null", s))
                 screen.click(selector)
             assert f"not covered by silence {silence}" in screen.until(result)
