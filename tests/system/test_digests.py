@@ -22,7 +22,8 @@ from test_phone import post
 LONG = os.environ.get("TOCSIN_LONG") == "1"
 SITE = "fra1"
 STORM, LATE = names("storm", 200), names("late", 10)
-STORM_S, RUN_S = 30, 300  # Only for the long form.
+# Only for the long form. The storm follows a quiet period, because standby reviews alerts when it starts, then at most once a second.
+QUIET_S, STORM_S, RUN_S = 2, 30, 300
 ALERTMANAGER_YML = """\
 route: {receiver: nobody, routes: [{matchers: [team="shop"], receiver: shop, group_wait: 0s}]}
 receivers: [{name: nobody}, {name: shop, webhook_configs: [{url: "@RECEIVER@/shop"}]}]
@@ -96,7 +97,7 @@ class Storm:
             assert [page.services - {"checkout"} for page in self.phones.pages(user, method)] == [set(first), set(rest)], (user, method)
 
     def run_long(self) -> None:
-        start = time.time()
+        start = time.time() + QUIET_S
         for n, service in enumerate(STORM):
             time.sleep(max(0.0, start + n * STORM_S / len(STORM) - time.time()))
             self.fire([service])
