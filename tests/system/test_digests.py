@@ -225,7 +225,8 @@ class Standby(Storm):
         assert phones.acknowledge_by_link(digest)["acknowledged"] == len(digest.services)
         assert self.in_state("acknowledged") == digest.services
 
-        other = next(page for page in self.phones.pages("bob", "sms") if self.phones.answered.get(page.id) == page.services)
+        other = next(page for page in self.phones.pages("bob", "sms") if page.id in self.phones.answered)
+        other = other._replace(services=self.phones.answered[other.id])
         new, known = len(other.services - digest.services), len(other.services & digest.services)
         self.check_digest_show(other)
         assert self.tocsinctl("digest", "ack", other.id) == f"{new} acknowledged, {known} already acknowledged, 0 resolved\n"
