@@ -5,6 +5,9 @@
 add_custom_target(unit_tests)
 # tests/run runs the tests that need only CPU time at idle priority, so they may have to wait for all other tests.
 set(TOCSIN_IDLE_TIMEOUT 4500)
+if("$ENV{TOCSIN_LONG}" STREQUAL "1")
+    set(TOCSIN_IDLE_TIMEOUT 86400)
+endif()
 
 add_subdirectory(bench)
 add_link_options(${TOCSIN_FAST_LINKER}) # The benchmarks above are linked like the programs.
