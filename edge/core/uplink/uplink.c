@@ -363,13 +363,11 @@ void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, str
 
 /* ---- request results ---- */
 
-/* Cancels the poll in flight, so that a new one is sent. A response that was lost in a network
- * partition arrives only when TCP retransmits it, which can take as long again as the partition
- * lasted. */
-static void restart_poll(struct uplink_node *n, struct now now, struct out *out)
+/* Cancels the request in flight, so that a new one is sent. Data that was lost in a network
+ * partition arrives only when TCP retransmits it, which can take as long again as it has been
+ * waiting. */
+static void restart_request(struct channel *c, struct now now, struct out *out)
 {
-    struct channel *c = &n->channels[CHANNEL_POLL];
-
     if (c->send_id == 0)
         return;
     (void)out_send(out, &(struct engine_send){.id = c->send_id, .cancel = true});
@@ -392,7 +390,12 @@ static void node_answered(struct uplink_node *n, struct now now, struct out *out
                 channel_ok(c, now);
         }
         n->channels[CHANNEL_DIGEST].next_ms = now.mono_ms;
-        restart_poll(n, now, out);
+        restart_request(&n->channels[CHANNEL_POLL], now, out);
+        /* R1: the node must receive the updates of an outage before it pages again. */
+        if (n->was_down) {
+            restart_request(&n->channels[CHANNEL_BACKLOG], now, out);
+            restart_request(&n->channels[CHANNEL_LIVE], now, out);
+        }
     }
     n->reachable = true;
     n->last_answer_ms = now.mono_ms;

@@ -715,6 +715,29 @@ static size_t count_in_flight(const struct world *w, const char *path)
     return n;
 }
 
+/* A node that got paging duty before the updates would page for alerts that have resolved. */
+static void batch_from_an_outage_does_not_delay_the_updates(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w, FED);
+    run(&w, 100);
+    w.g[0].mode = FAKE_UNREACHABLE;
+    run(&w, MS_PER_MIN);
+    assert_int_equal(post(&w, 0, 1, true), 200);
+    driver_advance(&w.d, 100);
+    assert_int_equal(count_in_flight(&w, "batches"), 1);
+    VEC_EACH (&w.d.sends, struct driver_send, s)
+        s->done |= strstr(s->url.p, "batches") != NULL; /* The request hangs. */
+    w.g[0].mode = FAKE_HEALTHY;
+    for (int i = 0; i < 600 && count_in_flight(&w, "heartbeats") == 0; i++)
+        driver_advance(&w.d, 100);
+    run(&w, 100);
+    assert_int_equal(fake_global_firing(&w.g[0]), 1);
+    teardown(&w);
+}
+
 /* If a node with many edges responds slowly after an outage, all of its edges are probably
  * reconnecting at the same time. */
 static void overloaded_node_gets_no_second_connection(void **state)
@@ -827,6 +850,7 @@ int main(void)
         cmocka_unit_test(duty_leaves_a_node_that_rejects_rows),
         cmocka_unit_test(duty_stays_with_a_node_whose_disk_hangs),
         cmocka_unit_test(alarm_fires_when_the_duty_holder_lacks_rows),
+        cmocka_unit_test(batch_from_an_outage_does_not_delay_the_updates),
         cmocka_unit_test(overloaded_node_gets_no_second_connection),
         cmocka_unit_test(resolves_overtake_rows_that_a_full_node_rejects),
         cmocka_unit_test(small_batch_overtakes_a_burst_that_a_full_node_rejects),
