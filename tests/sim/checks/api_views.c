@@ -152,6 +152,24 @@ static bool resolved_under_other_id(const struct sim *s, struct tables *w,
     return false;
 }
 
+/* M1: a forced resolve outlasts a short gap. A node that receives the gap late may open a new
+ * incident, until another node shows that the same firing belongs to the resolved one (M7). */
+static bool stays_resolved_elsewhere(const struct sim *s, struct tables *w,
+                                     const struct alert_state *m, int64_t t)
+{
+    VEC_EACH (&s->h.user_actions, const struct h_action, a) {
+        if (strcmp(a->verb, "resolve") != 0 || a->status != 200 || a->t > t)
+            continue;
+        for (int node = 0; node < s->nodes_n; node++) {
+            const struct alert_state *other = alert_state_of(&w->globals, m->key.fp, node);
+
+            if (other->incident == a->incident && other->fired_at >= m->fired_at)
+                return true;
+        }
+    }
+    return false;
+}
+
 static void check_resolve(struct sim *s, struct tables *w, const struct h_ledger *l)
 {
     for (const struct alert_state *m = w->globals; m != NULL; m = m->hh.next) {
@@ -161,7 +179,8 @@ static void check_resolve(struct sim *s, struct tables *w, const struct h_ledger
             continue; /* The node lost its database and has not received the alert again yet. */
         if (m->lost_by_life != 0 && m->lost_by_life != l->life)
             continue; /* The node never confirmed the row, so the edge is still sending it. */
-        if (!site_resolved(s, w, m) && !resolved_under_other_id(s, w, m, l->t))
+        if (!site_resolved(s, w, m) && !resolved_under_other_id(s, w, m, l->t) &&
+            !stays_resolved_elsewhere(s, w, m, l->t))
             history_violation(s, l->t, "I7",
                               "%s resolved incident %.8s, and no edge of %s has resolved fp %016lx",
                               s->nodes[l->node].id, l->incident, m->site, m->key.fp);
