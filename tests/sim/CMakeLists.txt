@@ -61,6 +61,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME sim_step_before_alert COMMAND sim --cuts --seed 272)
     # One edge's notification omits a resolved alert, while another edge waits to send that alert as firing.
     add_test(NAME sim_alert_left_out_by_peer COMMAND sim --no-faults --seed 95)
+    # A page is still being retried when its step is interrupted.
+    add_test(NAME sim_superseded_retry COMMAND sim --seed 17)
     # Seed 173 covers the journal before a grant of paging duty. In the others, a wrong clock meets a restart or standby.
     foreach(seed 173 432 518 817 952)
         add_test(NAME sim_cuts_${seed} COMMAND sim --cuts --seed ${seed})
@@ -68,7 +70,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     endforeach()
     add_test(NAME sim_verdicts COMMAND sim --verdicts --seeds ${verdicts} --jobs 2)
     add_test(NAME sim_same_seed_same_digest COMMAND sim --first 1001 --seeds ${repeated} --jobs 2 --twice)
-    set_tests_properties(sim_bugs sim_seeds_optimised sim_cuts sim_verdicts
+    set_tests_properties(sim_bugs sim_seeds_optimised sim_cuts sim_verdicts sim_superseded_retry
         sim_step_before_alert sim_alert_left_out_by_peer sim_without_faults sim_same_seed_same_digest PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 4)
 
     add_test(NAME sim_oracle COMMAND sim --oracle --seeds 120 --jobs 2 --coverage)

@@ -7,6 +7,7 @@
 #include "global/core/firings/named_firings.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/page_gate.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
@@ -361,6 +362,17 @@ void pages_before_fact(struct global *g, struct incident *i, const struct new_fa
     }
 }
 
+static const char *unneeded_cause(const struct global *g, const struct incident *i)
+{
+    if (i->facts.resolved)
+        return "resolved";
+    if (incident_acked(i))
+        return "acked";
+    if (incident_step_is_interrupted(i) && !incident_suppressed(g, i))
+        return "superseded";
+    return "suppressed";
+}
+
 /* Drops the pages that are no longer needed. Returns false if no new pages should be created. */
 static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
 {
@@ -371,11 +383,7 @@ static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
     if (decision_owes_page(g, i, &(struct reason){.kind = REASON_STEP}))
         return true;
     pages_record_interrupted(g, i, out);
-    pages_drop_waiting(g, i,
-                       i->facts.resolved   ? "resolved"
-                       : incident_acked(i) ? "acked"
-                                           : "suppressed",
-                       out);
+    pages_drop_waiting(g, i, unneeded_cause(g, i), out);
     return i->facts.shared.at.step >= 0 && requests_wait(&i->facts);
 }
 
