@@ -220,6 +220,8 @@ def installed_specs(plane, namespace):
     for container in (o["spec"]["template"]["spec"]["containers"][0] for o in objects if o["kind"] == "StatefulSet"):
         del container["image"]
         container["readinessProbe"].pop("initialDelaySeconds", None)
+    for certificate in (o["spec"] for o in objects if o["kind"] == "Certificate"):
+        del certificate["renewBefore"]
     return {(o["kind"], o["metadata"]["name"]): o["spec"] for o in objects}
 
 
