@@ -58,12 +58,25 @@ static int64_t open_until_mono(const struct global *g, const struct incident *i)
     return node_now(g).mono_ms + (i->facts.shared.at.follows_answer ? 0 : FIRST_PAGE_OPEN_MS);
 }
 
+/* A reassignment and its new holder are replicated separately, so the assignee may be paged before
+ * the holder has changed on this node. */
+static uint64_t known_owner_count(const struct incident *i)
+{
+    uint64_t ret = i->facts.shared.owner.n;
+
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
+        if (d->owner_n > ret)
+            ret = d->owner_n;
+    }
+    return ret;
+}
+
 void named_record_message(const struct global *g, struct incident *i, const char *recipient,
                           struct str key)
 {
     struct message_fact fact = {.recipient = unconst(recipient),
                                 .sent_wall_ms = node_now(g).wall_ms,
-                                .owner = i->facts.shared.owner.n,
+                                .owner = known_owner_count(i),
                                 .run = i->facts.shared.at.run,
                                 .gaps = i->facts.shared.ends.gaps,
                                 .firings.omits_wall_ms = page_omits_wall_ms(g, i),
@@ -82,7 +95,7 @@ void named_record_reminder(const struct global *g, struct incident *i, const cha
                            struct str key)
 {
     struct message_fact fact = {.recipient = unconst(recipient),
-                                .owner = i->facts.shared.owner.n,
+                                .owner = known_owner_count(i),
                                 .run = i->facts.shared.at.run,
                                 .gaps = i->facts.shared.ends.gaps};
 

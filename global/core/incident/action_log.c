@@ -53,6 +53,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct incident_action, "outranks", outranks, .optional = true),
     JSON_FIELD(struct incident_action, "urgent", urgent, .optional = true),
     JSON_FIELD(struct incident_action, "begins_run", begins_run, .optional = true),
+    JSON_FIELD(struct incident_action, "owner_n", owner_n, .optional = true),
 };
 
 /* Within this time, an identical action by the same user counts as a duplicate. */

@@ -196,6 +196,8 @@ void request_apply(struct global *g, struct incident *i, struct incident_action 
 
     d->outranks = !action_is(d, ACTION_RESPONDER);
     d->begins_run = action_is(d, ACTION_REASSIGNED);
+    if (action_is(d, ACTION_REASSIGNED) && action_target(d) == NAMES_USER)
+        d->owner_n = i->facts.shared.owner.n + 1;
     if (d->outranks)
         action_set_position(i, d);
     prepare_request(g, i, d);

@@ -54,6 +54,7 @@ struct incident_action {
     bool begins_run; /* False for the assignment of an older release, whose run has continued. */
     char recipients[256]; /* Who is paged first, for the response. It is not replicated. */
     char acks[64 * ACTION_ACK_ID_N + 1];
+    uint64_t owner_n; /* The owner count after a reassignment to a user, and otherwise 0. */
 };
 
 struct incident_actions {
