@@ -144,7 +144,7 @@ def test_how_the_timeline_ends(tmp_path, changes, timeline, end):
 
 SITES = ["fra1", "ams1"]
 STEP_S = 2  # Notification rules have odd delays, so they are never due together with a step.
-HORIZON_MS = 60000  # Later pages wait for support hours or a shift change.
+HORIZON_MS = 90000  # Includes two rounds with no one on call. Later pages wait for support hours or a shift change.
 
 
 @contextmanager
@@ -290,7 +290,7 @@ def compare_configuration(cluster, receiver, seed, alerts_n):
     alerts = [Alert(cluster, receiver, rng, f"A{seed}x{n}", override) for n in range(alerts_n)]
     for alert in alerts:
         try:
-            wait_for("the predicted pages", 60, alert.is_complete, every=0.5)
+            wait_for("the predicted pages", 60 + HORIZON_MS // 1000, alert.is_complete, every=0.5)
         except TimeoutError:
             pytest.fail(f"seed {seed}: {alert.compare()}\n{alert.result}\n{alert.incident()}")
         if alert.repeats:
