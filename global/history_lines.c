@@ -29,6 +29,7 @@ struct recorder_state {
     size_t reports_at;
     struct indexed_row *incidents, *incident_entries;
     struct arena *scratch;
+    size_t page_row; /* Index of the ledger row at which find_page_row starts. */
 };
 
 /* ---- extracting fields from JSON rows ---- */
@@ -243,16 +244,20 @@ static void add_title_and_team(struct recorder_state *t, struct str id, struct j
         json_put_raw(w, "team", team);
 }
 
-/* Returns the ledger row of the page that was sent to `target` for the incident, or NULL. */
-static const struct ledger_row *find_page_row(const struct recorder_state *t, struct str id,
+/* Returns the ledger row of the page that was sent to `target` for the incident, or NULL. The
+ * search resumes at the previous result, because a digest has thousands of rows in the order of
+ * its timeline entries. */
+static const struct ledger_row *find_page_row(struct recorder_state *t, struct str id,
                                               struct str target)
 {
-    for (size_t i = 0; i < t->o->ledger_n; i++) {
-        const struct ledger_row *r = &t->o->ledger[i];
+    for (size_t n = 0; n < t->o->ledger_n; n++) {
+        const struct ledger_row *r = &t->o->ledger[t->page_row];
 
         if ((r->verdict == LEDGER_PAGED || r->verdict == LEDGER_PAGE_DROPPED) &&
             str_eq(r->incident, id) && str_eq(r->target, target))
             return r;
+        if (++t->page_row == t->o->ledger_n)
+            t->page_row = 0;
     }
     return NULL;
 }
