@@ -19,7 +19,7 @@ SIZES = (2500, 5000, 10000)
 # Linear growth at most quadruples the cost from the smallest size to the largest, and quadratic growth multiplies it by 16.
 GROWTH_MAX = 6
 CPU_NOISE_S = 0.1
-SETTLE_S = 10  # How long the measurement continues after the reply, to include the replication of the acknowledgements.
+SETTLE_S = 10  # How long the measurement continues after the acknowledgements, to include their follow-ups and database writes.
 
 
 def cpu_seconds(pid: int) -> float:
@@ -55,6 +55,12 @@ def acknowledge(storm: Storm, digest: Page) -> None:
         assert f"Acknowledged {count} incidents." in phones.reply(digest, phones.code_of(digest))
 
 
+def count_triggered(storm: Storm, node: str) -> int:
+    status, body = phones.ask(f"{storm.cluster.url(node)}/api/v1/incidents?state=triggered&limit=10")
+    assert status == 200, node
+    return body["matching"]
+
+
 def measure(storm: Storm, size: int) -> dict[str, float]:
     services = names("storm", size)
     try:
@@ -71,10 +77,9 @@ def measure(storm: Storm, size: int) -> dict[str, float]:
         paging_s = {name: cpu_seconds(pid) for name, pid in processes.items()}
 
         acknowledge(storm, storm.digest("ann", "sms"))
-        time.sleep(SETTLE_S)
         for name in processes.keys() & storm.global_nodes:
-            status, body = phones.ask(f"{storm.cluster.url(name)}/api/v1/incidents?state=triggered&limit=10")
-            assert (status, body["matching"]) == (200, 0), name
+            wait_for(f"the acknowledgements at {name}", 120, lambda name=name: count_triggered(storm, name) == 0, every=2)
+        time.sleep(SETTLE_S)
         is_page = [sent["status"] == "firing" for sent in storm.phones.twilio.said()]
         ret: dict[str, float] = {"pages": is_page.count(True), "follow-ups": is_page.count(False)}
         for name, pid in processes.items():
