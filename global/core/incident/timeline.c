@@ -213,6 +213,10 @@ void timeline_add(struct global *g, struct incident *i, const struct timeline_ev
     e.at_wall_ms = entry->at_wall_ms != 0 ? entry->at_wall_ms : node_now(g).wall_ms;
     if (t->n >= TIMELINE_MAX)
         timeline_make_room(i, out);
+    /* The incident's mirror has only the newest entries, so an older one needs the full timeline.
+     */
+    if (t->n > 0 && order_ms < t->v[t->n - 1].order_ms)
+        t->published = 0;
     put_row(g, i, insert(t, &e), out);
     /* Write the incident's row too, because the history export reads the incident's details from
      * the same transaction. */

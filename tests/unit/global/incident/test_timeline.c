@@ -154,6 +154,15 @@ static void return_own_mirrors(struct cluster_pair *p)
         relay_mirror(&p->v[0], m);
 }
 
+static void lose_database_of_g1(struct cluster_pair *p)
+{
+    engine_free(p->v[0].engine);
+    rows_drop(&p->v[0].disk);
+    pair_start(p, 0, "b007b007b007b00a", false);
+    p->down[0] = (struct relay){0};
+    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1);
+}
+
 static void the_timeline_is_recovered_after_a_database_loss(void **state)
 {
     char id[INCIDENT_ID_N + 1];
@@ -167,11 +176,7 @@ static void the_timeline_is_recovered_after_a_database_loss(void **state)
     }
     settle(p);
     before = timeline_at(&p->v[1], id);
-    engine_free(p->v[0].engine);
-    rows_drop(&p->v[0].disk);
-    pair_start(p, 0, "b007b007b007b00a", false);
-    p->down[0] = (struct relay){0};
-    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1);
+    lose_database_of_g1(p);
     pair_run(p, 5 * MS_PER_S);
     return_own_mirrors(p);
     settle(p);
@@ -179,6 +184,25 @@ static void the_timeline_is_recovered_after_a_database_loss(void **state)
     assert_string_equal(before, after);
     free(before);
     free(after);
+    pair_free(p);
+}
+
+/* The newest entries come back first, and the node publishes them before it has the others. */
+static void entries_that_are_recovered_late_reach_the_other_nodes(void **state UNUSED)
+{
+    char id[INCIDENT_ID_N + 1];
+    struct cluster_pair *p = setup(id);
+
+    while (newest(&p->v[0])->timeline.n < 36) {
+        (void)incident_request(&p->v[0], newest(&p->v[0]), "ack", "{\"comment\":\"c\"}");
+        (void)incident_request(&p->v[0], newest(&p->v[0]), "unack", "");
+    }
+    settle(p);
+    lose_database_of_g1(p);
+    relay_mirror(&p->v[0], mirror_find(global_of_world(&p->v[1]), STR("g1"), str_from(id)));
+    return_own_mirrors(p);
+    pair_run(p, MS_PER_MIN);
+    assert_same_timeline(p, id, "\"paged\"");
     pair_free(p);
 }
 
@@ -277,6 +301,7 @@ int main(void)
         cmocka_unit_test(clock_skew_does_not_put_an_ack_before_its_page),
         cmocka_unit_test(a_long_timeline_is_the_same_on_all_nodes),
         cmocka_unit_test(the_timeline_is_recovered_after_a_database_loss),
+        cmocka_unit_test(entries_that_are_recovered_late_reach_the_other_nodes),
         cmocka_unit_test(a_resolved_incident_is_recovered_without_paging),
         cmocka_unit_test(timelines_converge_after_a_partition),
         cmocka_unit_test(a_full_timeline_evicts_pages_before_state_changes),
