@@ -223,6 +223,15 @@ function skipReason(l) {
     : "the alert resolved before the notification was due";
 }
 
+/**
+ * Adds a space after each comma outside quotes, so that a narrow screen breaks the line between two matchers.
+ * @param {string} text
+ * @returns {string}
+ */
+function spaceMatchers(text) {
+  return text.replace(/"(?:[^"\\]|\\.)*"?|, ?/g, part => part.startsWith(",") ? ", " : part);
+}
+
 const SILENCE_CHANGES = { made: "created", changed: "updated" };
 const CONFIGURATION_CHANGES = { start: "loaded at startup", reload: "reloaded", same: "is still active" };
 
@@ -245,7 +254,7 @@ const RENDERERS = {
   refused: (_, l) => [element("strong", {}, `Rejected alerts from ${l.from}`), `: ${l.cause}`],
   duty: (_, l) => [l.to ? `Global node ${l.to} has paging duty for this site` : "No global node has paging duty for this site"],
   silence: (_, l) => [element("a", { href: `#/silences/${encodeURIComponent(l.id || "")}` }, "Silence"),
-    ` for ${l.matchers} ${labelOf(SILENCE_CHANGES, l.cause || "")}${l.by ? ` by ${displayName(l.by)}` : ""}`,
+    ` for ${spaceMatchers(String(l.matchers))} ${labelOf(SILENCE_CHANGES, l.cause || "")}${l.by ? ` by ${displayName(l.by)}` : ""}`,
     l.created_by && l.created_by !== l.by ? ` (creator: ${displayName(l.created_by)})` : "", l.comment ? `: ${l.comment}` : ""],
   site: (_, l) => ["Site ", element("strong", {}, l.site || ""), l.cause === "silent" ? " became unreachable" : " is reachable again"],
   dropped: (_, l) => [`History entries that could not be written: ${l.entries}`],
