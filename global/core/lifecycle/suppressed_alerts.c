@@ -1,6 +1,7 @@
 #include "global/core/lifecycle/suppressed_alerts.h"
 
 #include "global/core/config/config.h"
+#include "global/core/firings/named_firings.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
@@ -108,12 +109,22 @@ static bool has_concerned_anyone(const struct incident *i)
     return i->facts.shared.at.step >= 0 || i->facts.shared.at.run > 0 || i->facts.shared.acks.n > 0;
 }
 
+static bool is_open_at_peer(const struct global *g, const struct incident *i)
+{
+    const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
+
+    return d->last == i && d->mirror_generation == i->generation && d->mirror_open;
+}
+
 bool suppressed_stays_aside(const struct global *g, const struct incident *i,
                             const struct report *report)
 {
     REQUIRE(node_violations(g), i->facts.resolved);
 
     if (!standing_is_suppressed(report) || !has_concerned_anyone(i) || has_older_peer(g))
+        return false;
+    /* M10: the firing has paged at another node before it was suppressed. */
+    if (is_open_at_peer(g, i) && incident_has_paged_or_acked(i, report))
         return false;
     if (report->incident != i || report_is_bystander(report))
         return true;
@@ -194,11 +205,7 @@ void suppressed_undo_move(struct global *g, struct incident *i, const struct inc
 
 static bool has_reopened_at_peer(const struct global *g, const struct incident *i)
 {
-    const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
-
-    if (d->last != i || d->mirror_generation != i->generation)
-        return false;
-    return d->mirror_open && i->facts.shared.ends.gaps > TAILQ_FIRST(&i->holding)->gaps;
+    return is_open_at_peer(g, i) && i->facts.shared.ends.gaps > TAILQ_FIRST(&i->holding)->gaps;
 }
 
 /* ---- reviews ---- */
