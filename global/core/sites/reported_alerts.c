@@ -393,6 +393,7 @@ static void record_change(struct global *g, struct report *report, enum report_c
                                                     ? 0
                                                     : labels_fingerprint(report->s.labels),
                                          .incident = incident_id_of(report),
+                                         .what = report->s.suppressed,
                                          .cause = str_from(change_names[change]),
                                          .reason = report->s.reason});
     update_eviction_lists(g, report);

@@ -42,9 +42,8 @@ struct alert_state {
     } key;
     /* When an edge accepted the resolve and the firing, or -1 if none has. */
     int64_t resolved_at, fired_at;
-    /* Whether an edge has suppressed the current firing, and has forwarded a change of that. */
-    bool was_suppressed, suppression_changed;
-    int64_t applied_at; /* When the global node last applied a row for the alert. */
+    int64_t unsuppressed_at; /* When an edge accepted the last unsuppressed row of a firing. */
+    int64_t applied_at;      /* When the global node last applied a row for the alert. */
     /* The process that applied that row but ended without storing it, or 0. */
     unsigned lost_by_life;
     /* The incident and site to which the global node assigned the alert. */
@@ -108,15 +107,9 @@ static void apply_ledger_row(struct tables *w, const struct h_ledger *l)
 
     if (l->verdict == LEDGER_ACCEPTED) {
         row_of(w, l)->t = l->t;
-        m = alert_state_of(&w->edges, l->fp, l->node);
         if (is_resolve(l->cause))
-            m->resolved_at = l->t;
-        if (strcmp(l->cause, "open") == 0)
-            m->was_suppressed = m->suppression_changed = false;
-        m->suppression_changed |= strstr(l->cause, "suppressed") != NULL;
+            alert_state_of(&w->edges, l->fp, l->node)->resolved_at = l->t;
     }
-    if (l->verdict == LEDGER_SUPPRESSED)
-        alert_state_of(&w->edges, l->fp, l->node)->was_suppressed = true;
     if (l->verdict == LEDGER_APPLIED && strncmp(l->stream, "aaaaaaaa", 8) != 0) {
         m = alert_state_of(&w->globals, l->fp, l->node);
         m->incident = l->incident;
@@ -127,6 +120,8 @@ static void apply_ledger_row(struct tables *w, const struct h_ledger *l)
         if (!is_resolve(l->reason) && (m->fired_at < 0 || strstr(l->cause, "suppressed") == NULL) &&
             row_of(w, l)->t > m->fired_at)
             m->fired_at = row_of(w, l)->t;
+        if (!is_resolve(l->reason) && l->what[0] == '\0') /* `what` names the suppression. */
+            m->unsuppressed_at = max_i64(m->unsuppressed_at, row_of(w, l)->t);
     }
 }
 
@@ -145,7 +140,7 @@ static bool site_resolved(struct sim *s, struct tables *w, const struct alert_st
         if (n->store_life > 1 || at_edge->resolved_at >= m->fired_at)
             return true;
         /* M9: a later firing that has always been suppressed does not keep the incident open. */
-        if (at_edge->resolved_at >= 0 && at_edge->was_suppressed && !at_edge->suppression_changed)
+        if (at_edge->resolved_at >= m->unsuppressed_at)
             return true;
     }
     return false;
