@@ -10,14 +10,14 @@
  * mark. */
 #define APART_MS 200
 
-/* Returns the last transition of the alert that the edge received before `by`, or NULL. */
+/* Returns the last transition of the alert that the edge received by time `by`, or NULL. */
 static const struct h_transition *last_received(const struct sim *s, size_t alert, int edge,
                                                 int64_t by)
 {
     const struct h_transition *last = NULL;
 
     VEC_EACH (&s->h.transitions, const struct h_transition, t) {
-        if (t->alert == alert && t->received_at[edge] > 0 && t->received_at[edge] < by)
+        if (t->alert == alert && t->received_at[edge] > 0 && t->received_at[edge] <= by)
             last = t;
     }
     return last;
