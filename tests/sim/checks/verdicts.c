@@ -7,6 +7,7 @@
 
 /* Time for a new firing to reach the edges. No group is flushed during it. */
 #define DELIVERY_MS (5 * MS_PER_S)
+#define FAILURE_DETECTION_MS (30 * MS_PER_S)
 
 struct found {
     enum v_verdict verdict;
@@ -74,6 +75,38 @@ static bool has_died(const struct sim *s, int node, int64_t by)
     return false;
 }
 
+/* Returns whether the source of the row's inhibition has resolved since its peer crashed. */
+static bool has_unconfirmed_source(const struct sim *s, const struct h_verdict *l)
+{
+    int peer = 1 - l->node;
+    char cause[32];
+
+    if (s->edges_n < 2 || has_died(s, peer, l->t - FAILURE_DETECTION_MS))
+        return false;
+    VEC_EACH (&s->h.transitions, const struct h_transition, t) {
+        if (t->firing || t->t > l->t || !has_died(s, peer, t->t))
+            continue;
+        (void)snprintf(cause, sizeof(cause), "inhibited:%016lx", s->alerts.v[t->alert].fp);
+        if (strcmp(l->cause, cause) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* R1: the alerts that a crashed peer has shared keep inhibiting until its failure is detected. */
+static bool is_muted_by_dead_peer(const struct sim *s, int node, const struct v_expected *e,
+                                  int64_t to)
+{
+    const struct h_transition *t = &s->h.transitions.v[e->transition];
+
+    VEC_EACH (&s->h.alert_verdicts, const struct h_verdict, l) {
+        if (l->node == node && l->fp == s->alerts.v[t->alert].fp && l->t > t->t && l->t <= to &&
+            is_for_integration(l, e->route, e->hook) && has_unconfirmed_source(s, l))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether an edge's verdict is compatible with the model's. With two edges, the later one
  * may find that its peer has already notified the resolve, or has repeated an alert that the
  * receiver already knew. */
@@ -124,7 +157,8 @@ static void check_one(struct sim *s, const struct v_expected *e)
 
         if (has_died(s, i, to))
             dead++;
-        else if (!is_as_expected(f, e->verdict, notified > f->notified))
+        else if (!is_as_expected(f, e->verdict, notified > f->notified) &&
+                 !(f->verdict == V_MUTED && is_muted_by_dead_peer(s, i, e, to)))
             report_mismatch(s, e, i, "says", f->verdict);
         else if (f->skipped > 1 || (f->ended && f->verdict != V_ENDED))
             report_mismatch(s, e, i, "says more than one thing besides", f->verdict);
