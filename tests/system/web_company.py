@@ -140,7 +140,7 @@ def alert(name: str, instance: str, severity: str, team: str, minutes: float, su
     """Returns an alert that started the given number of minutes ago."""
     notes = {"summary": summary, "runbook_url": f"https://runbooks.example/{name}"}
     if name == "DiskFull":
-        notes["description"] = "Writes fail for all tenants on this node when the volume is full. Delete old snapshots, or add a disk."
+        notes["description"] = "Writes fail for all tenants on this server when the volume is full. Delete old snapshots, or add a disk."
     return {"labels": {"alertname": name, "instance": instance, "severity": severity, "team": team, "job": "node", **labels},
             "annotations": notes, "startsAt": moment(-60 * minutes), "endsAt": moment(6 * 3600),
             "generatorURL": "https://prometheus.example/graph?g0.expr=node_filesystem_avail_bytes"}
