@@ -22,7 +22,6 @@
 /* For this long after startup, clock alarms are not resolved, because not all clocks may be known
  * yet. */
 #define SETTLE_MS (15 * MS_PER_MIN)
-#define AGREE_MS MS_PER_MIN /* clocks that differ by less than this agree */
 
 struct edge_clocks {
     int64_t compare_mono_ms; /* when the clocks are compared next */
@@ -41,7 +40,8 @@ static void correct(struct edge *e, int64_t by_ms)
     struct edge_clocks *clocks = edge_modules(e)->clocks;
 
     clocks->corrected_ms += by_ms;
-    if (llabs(clocks->corrected_ms) < AGREE_MS) /* the system clock is correct again */
+    if (llabs(clocks->corrected_ms) <
+        UPLINK_CLOCKS_AGREE_MS) /* the system clock is correct again */
         clocks->corrected_ms = 0;
     uplink_clock_corrected(edge_uplink(e), clocks->corrected_ms);
 }
@@ -57,24 +57,15 @@ static size_t global_clocks(const struct edge *e, struct now now, struct uplink_
     return n;
 }
 
-static size_t agreeing(const struct uplink_clock *v, size_t n, int64_t ahead_ms)
-{
-    size_t agree = 0;
-
-    for (size_t i = 0; i < n; i++)
-        agree += llabs(v[i].ahead_ms - ahead_ms) < AGREE_MS;
-    return agree;
-}
-
 /* Returns how far the majority of the clocks is ahead of this edge's time, or 0 if this edge is
  * part of the majority. */
 static int64_t time_ahead_ms(const struct uplink_clock *v, size_t n)
 {
-    size_t most = agreeing(v, n, 0) + 1; /* count this edge's own clock too */
+    size_t most = uplink_clocks_agreeing(v, n, 0) + 1; /* count this edge's own clock too */
     int64_t ahead = 0;
 
     for (size_t i = 0; i < n; i++) {
-        size_t agree = agreeing(v, n, v[i].ahead_ms);
+        size_t agree = uplink_clocks_agreeing(v, n, v[i].ahead_ms);
 
         if (agree > most) {
             most = agree;
@@ -90,7 +81,7 @@ struct now edge_clock_now(struct edge *e, struct now machine)
     int64_t offset_ms = machine.wall_ms - machine.mono_ms,
             step_ms = offset_ms - clocks->wall_offset_ms;
     int64_t before_ms = clocks->corrected_ms;
-    bool stepped = edge_is_started(e) && llabs(step_ms) > AGREE_MS;
+    bool stepped = edge_is_started(e) && llabs(step_ms) > UPLINK_CLOCKS_AGREE_MS;
     struct now now = machine;
 
     clocks->wall_offset_ms = offset_ms;
@@ -105,7 +96,7 @@ struct now edge_clock_now(struct edge *e, struct now machine)
         clocks->compare_mono_ms = machine.mono_ms; /* update the alarms in this step */
     }
     now.wall_ms += clocks->corrected_ms;
-    if (stepped && step_ms + clocks->corrected_ms - before_ms > AGREE_MS)
+    if (stepped && step_ms + clocks->corrected_ms - before_ms > UPLINK_CLOCKS_AGREE_MS)
         alerts_clock_forward(edge_alerts(e), now);
     return now;
 }
@@ -171,7 +162,7 @@ static void compare(struct edge *e, struct now now, struct out *out)
         edge_alarm_clock(e, edge_options(e)->node, summary(a, us, -clocks->corrected_ms), now, out);
     }
     for (size_t i = 0; i < n; i++) {
-        if (llabs(v[i].ahead_ms - ahead) < AGREE_MS)
+        if (llabs(v[i].ahead_ms - ahead) < UPLINK_CLOCKS_AGREE_MS)
             continue;
         wrong[wrong_n++] = v[i].name;
         edge_alarm_clock(e, v[i].name, summary(a, v[i].name, v[i].ahead_ms - ahead), now, out);

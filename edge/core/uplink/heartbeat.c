@@ -3,6 +3,7 @@
 #include "common/core/model/capabilities.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/batches.h"
+#include "edge/core/uplink/clock_samples.h"
 #include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/status.h"
@@ -73,6 +74,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     orphaned_alerts_write(&n->orphaned, now, &w);
     JSON_PUT(&w, KV("wall_ms", now.wall_ms - u->clock_corrected_ms),
              KV("corrected_ms", u->clock_corrected_ms));
+    if (uplink_clock_is_outvoted(u, str_from(n->name), now))
+        json_put_bool(&w, "clock_outvoted", true);
     json_close_object(&w);
     uplink_send(u, n, CHANNEL_HEARTBEAT, "POST", STR("/federation/v1/heartbeats"), &b, now, out);
 }

@@ -29,7 +29,7 @@ struct heartbeat {
     uint64_t epoch, high, firing;
     /* Both are 0 if the edge runs an older version that does not report its clock. */
     int64_t wall_ms, corrected_ms;
-    bool settled, failover, standby;
+    bool settled, failover, standby, clock_outvoted;
     int64_t up_ms; /* -1 if the edge does not report it. */
     unsigned capabilities;
     struct str boot, holder, granter, config, standby_url;
@@ -102,7 +102,7 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("boot", &h->boot), INTO("holder", &h->holder), INTO("granter", &h->granter),
                  INTO("config", &h->config), INTO("failover", &h->failover),
                  INTO("standby", &h->standby), INTO("standby_url", &h->standby_url),
-                 INTO("up_ms", &h->up_ms)) < 0 ||
+                 INTO("up_ms", &h->up_ms), INTO("clock_outvoted", &h->clock_outvoted)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
@@ -128,7 +128,7 @@ static void apply_heartbeat(const struct global *g, struct stream *s, const stru
     memset(s->boot, 0, sizeof(s->boot));
     memcpy(s->boot, h->boot.p, h->boot.n);
     duty_note_holder(g, s, h->holder, h->granter);
-    clocks_on_heartbeat(g, s, h->wall_ms, h->corrected_ms);
+    clocks_on_heartbeat(g, s, h->wall_ms, h->corrected_ms, h->clock_outvoted);
     s->settled = h->settled;
     s->site->had_holder |= h->failover;
     s->high_epoch = h->epoch;

@@ -20,6 +20,7 @@ struct clocks {
     int64_t corrected_ms;
     int64_t compare_mono_ms;
     enum clock_verdict verdict; /* Verdict on this node's clock. */
+    bool is_outvoted;           /* From the last heartbeat of any edge. */
 };
 
 struct clocks *clocks_new(void)
@@ -28,13 +29,14 @@ struct clocks *clocks_new(void)
 }
 
 void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
-                         int64_t corrected_ms)
+                         int64_t corrected_ms, bool is_outvoted)
 {
     int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_modules(g)->clocks->corrected_ms);
 
     /* The heartbeat may have waited during a stall, which would make the edge's clock look slow. */
     if (node_now(g).mono_ms < node_context(g)->caught_up_mono_ms)
         return;
+    node_modules(g)->clocks->is_outvoted = is_outvoted;
     s->clock_known = wall_ms > 0;
     s->clock_ahead_ms = ahead_ms;
     s->time_ahead_ms = ahead_ms + corrected_ms - node_modules(g)->clocks->corrected_ms;
@@ -140,6 +142,14 @@ bool clocks_restore(struct global *g, struct json_object *row)
     return true;
 }
 
+/* Returns whether to use the time of the only live edge. A correction lasts while that edge agrees
+ * with it, because the global node that confirmed it may have stopped. */
+static bool follows_only_edge(const struct clocks *c, int64_t ahead_ms)
+{
+    return llabs(ahead_ms) >= CLOCKS_AGREE_MS &&
+           (c->is_outvoted || llabs(ahead_ms - c->corrected_ms) < CLOCKS_AGREE_MS);
+}
+
 static void compare_clocks(struct global *g, struct out *out)
 {
     struct clock_offsets all = collect_offsets(g);
@@ -148,6 +158,8 @@ static void compare_clocks(struct global *g, struct out *out)
 
     if (all.n == 0) /* Without live edges, as after a start, keep the current correction. */
         return;
+    if (all.n == 1 && follows_only_edge(node_modules(g)->clocks, all.v[0]))
+        ahead = all.v[0];
     if (ahead != node_modules(g)->clocks->corrected_ms &&
         (ahead == 0 || llabs(ahead - node_modules(g)->clocks->corrected_ms) >= CLOCKS_AGREE_MS)) {
         OUT_LOG(out, LOG_WARN, "clocks",

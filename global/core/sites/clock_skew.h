@@ -2,6 +2,7 @@
  * heartbeats. The module owns the node's clock correction and stores it in the database.
  *
  * The time on which the most clocks agree is considered correct, and this node's clock wins a tie.
+ * A single edge always causes a tie, so its comparison with the other global nodes decides.
  * If the correct time differs from this machine's time, the node uses the correct time, because
  * schedules and silences depend on the time of day. */
 #pragma once
@@ -22,9 +23,10 @@ struct stream;
 struct clocks *clocks_new(void);
 
 /* Records the clock from an edge's heartbeat. `wall_ms` is the time on the edge's machine, and
- * `corrected_ms` is the correction that the edge applies to it. */
+ * `corrected_ms` is the correction that the edge applies to it. `is_outvoted` means that most
+ * of the clocks that the edge knows agree with its clock, and this node's clock does not. */
 void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
-                         int64_t corrected_ms);
+                         int64_t corrected_ms, bool is_outvoted);
 /* Converts a timestamp from the stream's edge to this node's time. Leaves it unchanged if the two
  * clocks agree, or if the edge's clock is unknown. */
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms);

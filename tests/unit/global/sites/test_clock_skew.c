@@ -101,6 +101,56 @@ static void a_single_edge_cannot_correct_the_nodes_clock(void **state)
     world_clear(&w);
 }
 
+static void run_with_one_edge(struct world *w, int64_t ahead_ms, bool is_outvoted)
+{
+    char more[100];
+
+    for (unsigned n = 0; n < 10; n++) {
+        (void)snprintf(more, sizeof(more), ",\"wall_ms\":%ld%s", w->now.wall_ms + ahead_ms,
+                       is_outvoted ? ",\"clock_outvoted\":true" : "");
+        (void)world_heartbeat(w, fra_e1, UUID_A, 0, more);
+        advance(w, 10 * MS_PER_S);
+    }
+}
+
+static void a_single_edge_and_another_global_node_correct_the_nodes_clock(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w);
+    run_with_one_edge(&w, MS_PER_H, true);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), MS_PER_H);
+    assert_int_equal(count(&w), 1);
+    assert_string_equal(newest(&w)->title, "TocsinClockWrong g1");
+    run_with_one_edge(&w, MS_PER_H, false); /* The other global node has stopped. */
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), MS_PER_H);
+    assert_int_equal(count(&w), 1);
+    run_with_one_edge(&w, 0, false);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
+    assert_true(newest(&w)->facts.resolved);
+    world_clear(&w);
+}
+
+static void one_of_several_edges_cannot_claim_a_majority(void **state)
+{
+    char more[100];
+    struct world w;
+
+    (void)state;
+    setup(&w);
+    for (unsigned n = 0; n < 10; n++) {
+        send_heartbeat(&w, ams_e1, UUID_C, 0);
+        (void)snprintf(more, sizeof(more), ",\"wall_ms\":%ld,\"clock_outvoted\":true",
+                       w.now.wall_ms + MS_PER_H);
+        (void)world_heartbeat(&w, fra_e1, UUID_A, 0, more);
+        advance(&w, 10 * MS_PER_S);
+    }
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
+    assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
+    world_clear(&w);
+}
+
 /* Edges of an earlier version report the clocks of their alert senders. */
 static void the_clocks_of_alert_senders_are_ignored(void **state)
 {
@@ -130,6 +180,8 @@ int main(void)
         cmocka_unit_test(the_status_check_names_an_edge_with_a_wrong_clock),
         cmocka_unit_test(a_node_with_a_wrong_clock_adopts_the_time_of_the_edges),
         cmocka_unit_test(a_single_edge_cannot_correct_the_nodes_clock),
+        cmocka_unit_test(a_single_edge_and_another_global_node_correct_the_nodes_clock),
+        cmocka_unit_test(one_of_several_edges_cannot_claim_a_majority),
         cmocka_unit_test(the_clocks_of_alert_senders_are_ignored),
     };
 
