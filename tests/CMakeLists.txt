@@ -51,7 +51,7 @@ function(tocsin_unit_tests directory)
             target_link_options(${target} PRIVATE LINKER:--strip-debug)
         endif()
         add_test(NAME ${target} COMMAND ${target})
-        set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT 1800 PROCESSORS 2)
+        set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
     endforeach()
 endfunction()
 
