@@ -9,6 +9,7 @@
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/followups_internal.h"
+#include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/standby_internal.h"
 
@@ -74,6 +75,20 @@ void tracked_page_save_handle(struct tracked_page_row *r, const struct attempt *
         str_copy(r->handle, sizeof(r->handle), sent->call->handle);
 }
 
+/* M8: if the incident reopened while the resolved notification was in flight, a page that is still
+ * on its way corrects that notification, so the step is not repeated. */
+static void record_pending_correction(const struct followup_message *p, struct now now)
+{
+    struct incident_facts *facts = &p->incident->facts;
+    struct new_fact fact = {.kind = FACT_SENT_PAGE_REOPENED};
+
+    if (p->event != NOTICE_RESOLVED || !standby_target_has_page(p->incident, p->r.receiver))
+        return;
+    while (facts->paged.v[fact.index] != p->fact)
+        fact.index++;
+    (void)facts_add(facts, &fact, now);
+}
+
 void tracked_page_record_sent(struct followup_message *p, struct now now, struct out *out)
 {
     if (p->event == NOTICE_REOPENED) {
@@ -86,6 +101,7 @@ void tracked_page_record_sent(struct followup_message *p, struct now now, struct
             p->r.open_until_wall_ms = now.wall_ms + p->outgoing.attempt.to->retrigger_ms;
     } else {
         facts_followup_sent(p->fact, p->event);
+        record_pending_correction(p, now);
     }
     p->r.last_sent = p->fact->last_sent;
     p->r.sending = p->event = NOTICE_PAGE;

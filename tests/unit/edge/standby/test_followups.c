@@ -5,6 +5,10 @@
     "receivers:\n" \
     "- {name: own, webhook_configs: [{url: 'http://sms.example/', send_acknowledged: true}]}\n" \
     "standby: {steps: [{notify: [{receiver: own}], delay: 5m}]}\n"
+#define WITH_TWO_INTEGRATIONS \
+    "receivers:\n- {name: own, webhook_configs: [{url: 'http://sms.example/'}, " \
+    "{url: 'http://sms.example/slow'}]}\n" \
+    "standby: {steps: [{notify: [{receiver: own}], delay: 5m}]}\n"
 
 static void assert_followups(struct world *w, int64_t within_ms, const char *want)
 {
@@ -74,10 +78,7 @@ static void slower_integration_gets_only_the_page_for_a_reopening(void **state U
     struct world w;
     struct driver *d;
 
-    setup(&w, 1,
-          FEDERATION "receivers:\n- {name: own, webhook_configs: [{url: 'http://sms.example/'}, "
-                     "{url: 'http://sms.example/slow'}]}\n"
-                     "standby: {steps: [{notify: [{receiver: own}], delay: 5m}]}\n");
+    setup(&w, 1, FEDERATION WITH_TWO_INTEGRATIONS);
     d = cluster_net_node(w.net, 0);
     set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
@@ -94,6 +95,40 @@ static void slower_integration_gets_only_the_page_for_a_reopening(void **state U
     w.sms_hangs = false;
     assert_followups(&w, MS_PER_MIN, "");
     teardown(&w);
+}
+
+/* The two resolved notifications and the two pages get their responses in every order. */
+static void reopening_during_the_resolved_notification_pages_once(void **state UNUSED)
+{
+    for (size_t order = 0; order < 24; order++) {
+        struct world w;
+        struct driver *d;
+
+        setup(&w, 1, FEDERATION WITH_TWO_INTEGRATIONS);
+        d = cluster_net_node(w.net, 0);
+        set_partitioned(&w, true);
+        fire(&w, "DiskFull", true);
+        assert_paged(&w, MS_PER_MIN, "sms@0 sms@0 ");
+        w.sms_hangs = true;
+        fire(&w, "DiskFull", false);
+        run(&w, 17 * MS_PER_S);
+        assert_non_null(driver_open_send(d, 1));
+        fire(&w, "DiskFull", true);
+        run(&w, 2 * MS_PER_S);
+        assert_non_null(driver_open_send(d, 3));
+        for (size_t left = 4, choices = order; left > 0; choices /= left--) {
+            const struct driver_send *send = driver_open_send(d, choices % left);
+
+            if (send != NULL) /* An accepted page cancels its integration's notification. */
+                driver_deliver(d, send->id, 200);
+            run(&w, 200);
+        }
+        w.sms_hangs = false;
+        run(&w, MS_PER_MIN);
+        assert_int_equal(edge_standby(edge_of(d->engine))->count.steps, 2);
+        assert_null(strstr(w.followups, "reopened"));
+        teardown(&w);
+    }
 }
 
 static void an_ack_ends_with_the_resolved_notification(void **state)
@@ -322,6 +357,7 @@ int main(void)
         cmocka_unit_test(possibly_delivered_page_gets_a_resolved_followup),
         cmocka_unit_test(reopened_incident_pages_once_and_then_flaps_quietly),
         cmocka_unit_test(slower_integration_gets_only_the_page_for_a_reopening),
+        cmocka_unit_test(reopening_during_the_resolved_notification_pages_once),
         cmocka_unit_test(an_ack_ends_with_the_resolved_notification),
         cmocka_unit_test(new_incident_does_not_count_as_flapping),
         cmocka_unit_test(resolved_followup_is_sent_after_the_partition_ends),
