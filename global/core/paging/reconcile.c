@@ -66,7 +66,7 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
         due = max_i64(
             due, i->step_received_mono_ms + decide(in).next.delay_ms -
                      min_i64(decide_first_try_ms(in), i->step_received_mono_ms - i->step_mono_ms));
-    if (global_node_gone(g, winner))
+    if (due == TIME_NEVER || global_node_gone(g, winner))
         return due;
     return max_i64(due, i->other_since_mono_ms) +
            (int64_t)(1 + pager_takeover_rank(g, i)) * TAKEOVER_MS;
