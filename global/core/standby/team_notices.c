@@ -94,7 +94,7 @@ static int compare_items(const void *left, const void *right)
 
     if (order == 0)
         order = strcmp(a->incident->id, b->incident->id);
-    return order != 0 ? order : strcmp(a->ack->id, b->ack->id);
+    return order != 0 ? order : str_cmp(str_from(a->ack->id), str_from(b->ack->id));
 }
 
 /* Returns the acknowledgements that need a notice, sorted by team. */
