@@ -274,7 +274,8 @@ static uint64_t append(struct spool *s, const struct kept_row *fields, struct st
     return s->high;
 }
 
-static void remember_resolve(struct spool *s, const struct kept_row *r, struct out *out)
+static void remember_resolve(struct spool *s, const struct kept_row *r, struct spool_end end,
+                             struct out *out)
 {
     if (r->firing || !str_eq(r->kind, SPOOL_EPISODE))
         return;
@@ -285,7 +286,7 @@ static void remember_resolve(struct spool *s, const struct kept_row *r, struct o
                                                 .first_seen_wall_ms = r->first_seen_wall_ms,
                                                 .first_seen_mono_ms = r->first_seen_mono_ms,
                                                 .chain = r->chain,
-                                                .end = r->end},
+                                                .end = end},
                         s->epoch, out);
 }
 
@@ -340,8 +341,21 @@ static void follow_resolve(struct spool *s, struct kept_row *r, const struct spo
             r->end.mono_ms = last->end.mono_ms;
         }
         if (!r->end.in_doubt)
-            remember_resolve(s, r, out);
+            remember_resolve(s, r, r->end, out);
     }
+}
+
+/* M1: if the alert has resolved while this edge was down, its gap began at the sender's endsAt. */
+static struct spool_end gap_start(const struct kept_row *firing, const struct spool_change *c,
+                                  struct spool_end received, struct now now)
+{
+    if (!is_unconfirmed(firing) || received.in_doubt || received.expired)
+        return received;
+    /* A time outside the episode comes from a different clock. */
+    if (c->ends_wall_ms < firing->first_seen_wall_ms || c->ends_wall_ms > now.wall_ms)
+        return received;
+    return (struct spool_end){.wall_ms = c->ends_wall_ms,
+                              .mono_ms = spool_restored_mono_ms(c->ends_wall_ms, now)};
 }
 
 static uint64_t append_change(struct spool *s, const struct spool_change *c, struct now now,
@@ -382,7 +396,7 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
             fields.was = older->was;
         }
         fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
-        remember_resolve(s, &fields, out);
+        remember_resolve(s, &fields, gap_start(older, c, fields.end, now), out);
     } else {
         kept_row_begin_chain(&fields);
         if (last != NULL)
@@ -499,7 +513,7 @@ uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct no
     fields.transitions++;
     fields.end = (struct spool_end){
         .wall_ms = now.wall_ms, .mono_ms = now.mono_ms, .expired = strcmp(reason, "timeout") == 0};
-    remember_resolve(s, &fields, out);
+    remember_resolve(s, &fields, fields.end, out);
     kept_row_set_reason(&fields, reason);
     return append(s, &fields, kept_row_tail(older), older, now, out);
 }

@@ -88,6 +88,7 @@ static void restart(void)
 
 static struct { /* Arguments for the do_append and do_free callbacks. */
     uint64_t fp, floor;
+    int64_t ended_ago_ms;
     bool firing, in_doubt, new_firing;
     const char *suppressed;
 } arg;
@@ -103,7 +104,7 @@ static void do_append(struct spool *s, struct now now, struct out *out)
                              .suppressed = str_from(arg.suppressed),
                              .labels = {.v = &label, .n = 1},
                              .starts_wall_ms = now.wall_ms,
-                             .ends_wall_ms = now.wall_ms};
+                             .ends_wall_ms = now.wall_ms - arg.ended_ago_ms};
 
     (void)spool_append(s, &c, now, out);
 }
@@ -374,6 +375,35 @@ static void certain_resolve_continues_an_episode_in_doubt(void **state)
     }
 }
 
+static void gap_includes_the_downtime_of_the_edge(void **state UNUSED)
+{
+    static const struct {
+        bool restarts;
+        int64_t ended_ago_ms;
+        const char *want;
+    } cases[] = {
+        {true, 9000, "\"first_episode\":1,\"gap_ms\":10000,"},
+        {true, SPOOL_REOPEN_MS, "\"transitions\":1,\"age_ms\":0,"},
+        {true, MS_PER_DAY, "\"gap_ms\":1000,"},
+        {false, 9000, "\"gap_ms\":1000,"},
+    };
+
+    for (size_t n = 0; n < sizeof(cases) / sizeof(cases[0]); n++) {
+        setup();
+        append(7, true);
+        driver_advance(&d, MS_PER_H);
+        if (cases[n].restarts)
+            restart();
+        arg.ended_ago_ms = cases[n].ended_ago_ms;
+        append(7, false);
+        arg.ended_ago_ms = 0;
+        driver_advance(&d, 1000);
+        append(7, true);
+        assert_true(last_row_has(cases[n].want));
+        driver_clear(&d);
+    }
+}
+
 static void new_firing_ends_a_chain(void **state)
 {
     (void)state;
@@ -400,6 +430,7 @@ int main(void)
         cmocka_unit_test(damaged_row_raises_the_epoch),
         cmocka_unit_test(short_gaps_form_a_chain_across_restarts),
         cmocka_unit_test(certain_resolve_continues_an_episode_in_doubt),
+        cmocka_unit_test(gap_includes_the_downtime_of_the_edge),
         cmocka_unit_test(new_firing_ends_a_chain),
     };
 
