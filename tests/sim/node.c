@@ -333,14 +333,18 @@ void node_crash(struct sim *s, struct sim_node *n)
     node_down(s, n, false);
 }
 
+/* The value of crash_on until a triggered crash happens. The end of the fault resets it. */
+#define CRASH_IS_SCHEDULED 3
+
 static void on_crash(struct sim *s, struct sim_event *e)
 {
-    node_crash(s, &s->nodes[e->node]);
+    if (s->nodes[e->node].crash_on == CRASH_IS_SCHEDULED)
+        node_crash(s, &s->nodes[e->node]);
 }
 
 void node_crash_soon(struct sim *s, struct sim_node *n, int64_t after_ms)
 {
-    n->crash_on = 0;
+    n->crash_on = CRASH_IS_SCHEDULED;
     sim_schedule_for(s, s->now + after_ms, on_crash, n);
 }
 
