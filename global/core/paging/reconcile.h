@@ -33,7 +33,7 @@ void reconcile_wake_up(struct global *g, struct incident *i, struct out *out);
 void reconciler_tick(struct global *g);
 int64_t reconciler_next_ms(const struct global *g);
 
-/* Returns the earliest time for a later step, or 0. After an outage, the grant of paging duty can
+/* Returns the earliest time for the next step, or 0. After an outage, the grant of paging duty can
  * overtake the edges' backlog, which may resolve the incident. */
 int64_t incident_backlog_mono(const struct global *g, const struct incident *i);
 /* Sets the timers for a step that was claimed by another node or before a restart. */

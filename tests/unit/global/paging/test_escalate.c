@@ -629,6 +629,25 @@ static void an_overdue_step_waits_a_second_for_the_backlog(void **state)
     }
 }
 
+static void an_alert_that_a_partition_has_delayed_waits_for_the_backlog(void **state UNUSED)
+{
+    struct world w;
+
+    for (int resolves = 0; resolves < 2; resolves++) {
+        setup(&w, ONE_NODE_CONFIG);
+        advance(&w, 80000);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        advance(&w, 1500);
+        grant_with_high(&w, fra_e1, UUID_A, 2);
+        advance(&w, 500);
+        if (resolves == 1)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        advance(&w, 500);
+        assert_int_equal(pages_to(&w, "http://pager/"), 1 - resolves);
+        world_clear(&w);
+    }
+}
+
 static void alerts_that_replace_each_other_reach_the_backup_despite_group_wait(void **state)
 {
     uint64_t seq = 1;
@@ -683,6 +702,7 @@ int main(void)
         cmocka_unit_test(a_higher_severity_and_each_threshold_page_once),
         cmocka_unit_test(a_wait_delays_alerts_but_not_the_requests_of_people),
         cmocka_unit_test(an_overdue_step_waits_a_second_for_the_backlog),
+        cmocka_unit_test(an_alert_that_a_partition_has_delayed_waits_for_the_backlog),
         cmocka_unit_test(alerts_that_replace_each_other_reach_the_backup_despite_group_wait),
     };
 
