@@ -179,6 +179,18 @@ void forward_text_changed(struct edge *e, const struct alert *a, struct now now,
         (void)append(e, a, "refresh", arena_str(out_arena(out), suppressed), now, out);
 }
 
+/* A post that starts after the stored endsAt replaces the alert's start time, so only the spool
+ * still has the old one. */
+static bool has_sent_earlier_start(const struct edge *e, const struct alert *a,
+                                   int64_t starts_wall_ms)
+{
+    struct spool_row row;
+
+    return edge_is_federated(e) && spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row) &&
+           row.starts_wall_ms < starts_wall_ms &&
+           !is_same_firing(row.starts_wall_ms, starts_wall_ms);
+}
+
 void forward_restarted_firing(struct edge *e, struct alert *a, int64_t starts_wall_ms,
                               struct now now, struct out *out)
 {
@@ -187,8 +199,10 @@ void forward_restarted_firing(struct edge *e, struct alert *a, int64_t starts_wa
     bool missed_posts = a->missed_posts || (a->lost_uplink && a->has_reports && a->began_since);
 
     if (!a->forwarded || !alert_is_reported_firing(a) ||
-        is_same_firing(paging_starts_wall_ms(e, a), starts_wall_ms) ||
         (!a->from_peer && ((a->posted && !missed_posts) || is_default)))
+        return;
+    if (is_same_firing(paging_starts_wall_ms(e, a), starts_wall_ms) &&
+        !has_sent_earlier_start(e, a, starts_wall_ms))
         return;
     a->starts_wall_ms = starts_wall_ms;
     forward_text_changed(e, a, now, out);

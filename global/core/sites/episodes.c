@@ -1,6 +1,7 @@
 #include "global/core/sites/episodes.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stale_state.h"
 #include "common/core/escalation/standby_id.h"
@@ -280,13 +281,46 @@ static bool row_begins_episode(const struct report *report, const struct report_
     return opens || (!row->firing && episode_id_cmp(id, report->firing.last) > 0);
 }
 
+bool row_follows_unobserved_gap(const struct global *g, const struct report *report,
+                                const struct report_state *row)
+{
+    const struct site *site = report->stream->site;
+    const struct time_span outage = {site->outage_start_mono_ms, site->outage_end_mono_ms};
+    bool is_same_episode = row->firing && report->s.firing && row->epoch == report->s.epoch &&
+                           row->episode == report->s.episode;
+    bool is_measured =
+        outage.to_mono_ms != 0 && outage.from_mono_ms >= node_context(g)->started_mono_ms;
+    int64_t began_ms = past_wall_to_mono(g, row->starts_wall_ms);
+
+    /* An edge moves the start of an episode only after it has missed posts. */
+    if (!is_same_episode || row->starts_wall_ms <= report->s.starts_wall_ms ||
+        report->ended_elsewhere_wall_ms > 0)
+        return false;
+    if (!is_measured || report->firing.episode.from_mono_ms > outage.from_mono_ms)
+        return false;
+    /* The alert would have expired after the edge's grace period, so a post has confirmed it. */
+    if (began_ms > outage.to_mono_ms + ALERTS_GRACE_MS)
+        return false;
+    return min_i64(began_ms, outage.to_mono_ms) - outage.from_mono_ms >=
+           node_config(g)->reopen_window_ms;
+}
+
+static void begin_after_unobserved_gap(const struct global *g, struct report *report,
+                                       struct report_state row)
+{
+    row.gap_ms = -1; /* The gap that the edge has measured is an earlier one. */
+    begin_episode(g, report, &row, true, (struct episode_id){row.epoch, row.seq});
+}
+
 void episodes_apply(const struct global *g, struct report *report, const struct report_state *row,
                     bool known, bool opens)
 {
     const struct episode_id id = {row->epoch, row->episode};
     struct report_firing *f = &report->firing;
 
-    if (!known || row_begins_episode(report, row, opens))
+    if (known && row_follows_unobserved_gap(g, report, row))
+        begin_after_unobserved_gap(g, report, *row);
+    else if (!known || row_begins_episode(report, row, opens))
         begin_episode(g, report, row, known, id);
     /* The edge was down during a gap that its peer has seen, and corrects the start time. */
     else if (row->firing && report->ended_elsewhere_wall_ms > 0 &&

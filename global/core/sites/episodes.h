@@ -44,6 +44,10 @@ struct report_firing {
  * new report. `opens` is true if the row reports that the alert has begun to fire. */
 void episodes_apply(const struct global *g, struct report *report, const struct report_state *row,
                     bool known, bool opens);
+/* M1: returns whether the row moves the report's start to a time when no edge of the site had been
+ * heard from for reopen_window. The edges may have missed a resolve, so the firing is new. */
+bool row_follows_unobserved_gap(const struct global *g, const struct report *report,
+                                const struct report_state *row);
 /* Makes the report's last episode the first of a new firing. */
 void episodes_begin_firing(struct report *report);
 /* M1: the resolved notification was due in gap number `gap` of the incident. If any edge of the

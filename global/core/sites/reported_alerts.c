@@ -301,7 +301,7 @@ static bool newer(const struct report_state *a, const struct report_state *b)
     return a->epoch != b->epoch ? a->epoch > b->epoch : a->seq > b->seq;
 }
 
-static enum report_change classify_change(const struct report *report,
+static enum report_change classify_change(const struct global *g, const struct report *report,
                                           const struct report_state *row, bool known)
 {
     const struct report_state *old = &report->s;
@@ -310,7 +310,7 @@ static enum report_change classify_change(const struct report *report,
         return known && !old->firing && old->episode == row->episode && old->epoch == row->epoch
                    ? REPORT_REFRESHED
                    : REPORT_RESOLVED;
-    if (!known || !old->firing)
+    if (!known || !old->firing || row_follows_unobserved_gap(g, report, row))
         return REPORT_OPENED;
     /* The rows that ended one episode and began the next were skipped, for example by the relay. */
     if (old->epoch == row->epoch && old->episode < row->episode && row->episode < row->seq)
@@ -357,7 +357,7 @@ static void update_eviction_lists(struct global *g, struct report *report)
 static enum report_change apply_row(struct global *g, struct report *report,
                                     const struct report_state *row, bool known)
 {
-    enum report_change change = classify_change(report, row, known);
+    enum report_change change = classify_change(g, report, row, known);
 
     episodes_apply(g, report, row, known, change == REPORT_OPENED);
     if (known && !report->s.firing && change != REPORT_REFRESHED &&
