@@ -24,6 +24,8 @@ import os
 import threading
 import time
 
+from cluster import Responses
+
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "services")
 HOST = "127.0.0.1"
 OWN = {"request", "twilio"}  # alertmanager.yml does not have them
@@ -86,7 +88,13 @@ class Loopback:
         self.busy_answers = [getattr(module, "BUSY", None)] * busy
         self.refused, self.requests = [], []
         self.changed = threading.Condition()
-        self.url, self.close = getattr(module, "serve", serve_http)(self.take)
+        self.responses = Responses()
+        self.url, self.close = getattr(module, "serve", serve_http)(self.respond)
+
+    def respond(self, method, path, headers, body):
+        response = self.take(method, path, headers, body)
+        self.responses.wait()
+        return response
 
     def take(self, method, path, headers, body):
         with self.changed:
