@@ -271,9 +271,15 @@ static void add_page(const struct ledger_row *r, struct json_writer *w)
         JSON_PUT(w, KV("maybe_twice", r->cause));
 }
 
+static bool is_sent_page(struct str what)
+{
+    return STR_IS_ONE_OF(what, "paged", "page unconfirmed");
+}
+
 static bool is_message(struct str what)
 {
-    return STR_IS_ONE_OF(what, "paged", "page refused", "told", "not told", "not delivered");
+    return is_sent_page(what) ||
+           STR_IS_ONE_OF(what, "page refused", "told", "not told", "not delivered");
 }
 
 /* Adds the `who` field of a timeline entry under the appropriate key. Depending on the kind of
@@ -326,7 +332,7 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
         !str_eq_c(node, t->node) || /* Skip entries kept for another node. */
         time_parse(at, &at_wall_ms, NULL) < 0)
         return;
-    if (str_eq_c(what, "paged") || str_eq_c(what, "page refused"))
+    if (is_sent_page(what) || str_eq_c(what, "page refused"))
         page = find_page_row(t, id, who);
     record_system_alert(t, id, what, at_wall_ms);
     event_name(what, event);
@@ -344,7 +350,8 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
         json_put_str(w, "page_id", entry);
     else
         json_put_nonempty(w, "event_id", entry.n > 0 ? entry : key);
-    if (at_wall_ms < t->now.wall_ms - LATE_ENTRY_MS)
+    /* A page can be answered before the provider responds, so its exact time matters. */
+    if (at_wall_ms < t->now.wall_ms - (is_sent_page(what) ? 0 : LATE_ENTRY_MS))
         json_put_i64(w, "happened_at_ms", at_wall_ms);
     if (page != NULL)
         add_page(page, w);

@@ -991,6 +991,7 @@ components:
         - {enum: [inhibited, uninhibited], description: An inhibition by a rule in `global.yml` started or ended.}
         - {enum: [nobody], description: An escalation step found no one to page.}
         - {enum: [paged, page refused], description: A receiver accepted or rejected a page.}
+        - {enum: [page unconfirmed], description: "A page was sent, but its receiver has not responded. A response replaces this entry."}
         - {enum: [not delivered], description: The provider reported that a page did not reach its recipient.}
         - {enum: [told, not told], description: "A follow-up notification was sent, or could not be sent."}
         - {enum: [acknowledged, unacknowledged], description: An acknowledgement or a snooze began or ended.}

@@ -27,10 +27,11 @@ def make_service() -> Iterator[Any]:
     service.close()
 
 
-def post(url: str, form: dict[str, str], token: str = TOKEN) -> tuple[int, str]:
+def post(url: str, form: dict[str, str], token: str = TOKEN, to: str = "") -> tuple[int, str]:
+    """Signs the form for `url`. A load balancer may pass the request on to another URL, `to`."""
     text = url + "".join(k + form[k] for k in sorted(form))
     signature = base64.b64encode(hmac.new(token.encode(), text.encode(), hashlib.sha1).digest()).decode()
-    request = urllib.request.Request(url, urllib.parse.urlencode(form).encode(), {"X-Twilio-Signature": signature})
+    request = urllib.request.Request(to or url, urllib.parse.urlencode(form).encode(), {"X-Twilio-Signature": signature})
     try:
         with urllib.request.urlopen(request, timeout=30) as answer:
             return answer.status, answer.read().decode()

@@ -293,7 +293,8 @@ static void check_user(struct explain_context *s)
     if (s->user == NULL)
         return;
     JSON_EACH (s->history->lines, it) {
-        if (line_is(it.o, "paged") && str_eq_c(am_text_of(it.o, "user"), s->user))
+        if ((line_is(it.o, "paged") || line_is(it.o, "page_unconfirmed")) &&
+            str_eq_c(am_text_of(it.o, "user"), s->user))
             return;
     }
     if (!explain_is_unknown_user(s, s->user))

@@ -8,6 +8,7 @@
 #include "common/base/vec.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
 
 #define SHORT_ID_N 8
@@ -176,6 +177,9 @@ static void add_page(const struct firing *f, struct json_object *line, size_t n,
     buf_add_fmt(b, STR_FMT " was paged at %s", STR_ARG(target_of(line)), history_line_time(line).p);
     add_cause(f, line, b);
     buf_add_char(b, '.');
+    if (line_is(line, "page_unconfirmed"))
+        buf_add_str(b,
+                    STR(" The receiver has not confirmed the page, so it may not have arrived."));
     if (str_contains(am_text_of(line, "cause"), STR(":reminder:")))
         buf_add_str(b, STR(" This page was a reminder."));
     add_late(f, b);
@@ -440,11 +444,40 @@ static bool explain_inhibited_alert(const struct firing *f, struct json_object *
     return true;
 }
 
-/* Explains the pages of the firing's incident. `incident` is its current state from the API, or
+/* A page enters the history with its result, so a page in flight is only in the timeline. Returns
+ * the newest such entry, to which it has added the fields of a history line, or NULL. */
+static struct json_object *find_page_in_flight(const struct explain_context *s,
+                                               const struct firing *f, struct json_object *incident)
+{
+    struct json_object *timeline = NULL, *ret = NULL;
+
+    if (incident == NULL || json_get_array(incident, "timeline", &timeline, NULL) < 0)
+        return NULL;
+    JSON_EACH (timeline, it) {
+        struct str to = am_text_of(it.o, "who");
+        size_t slash = str_find_char(to, '/');
+        int64_t at_ms;
+
+        if (!line_is(it.o, "page unconfirmed") ||
+            time_parse(am_text_of(it.o, "at"), &at_ms, NULL) < 0)
+            continue;
+        if (at_ms < f->begun_ms || (f->resolved_ms != 0 && at_ms > f->resolved_ms))
+            continue;
+        objects_set_text(it.o, "what", STR("page_unconfirmed"));
+        objects_set_text(it.o, "to", to);
+        objects_set_text(it.o, "user", str_sub(to, 0, slash < to.n ? slash : 0));
+        (void)json_object_object_add(it.o, "at_ms", json_object_new_int64(at_ms));
+        ret = is_for(s, it.o) ? it.o : ret;
+    }
+    return ret;
+}
+
+/* Explains the pages of the firing's incident. `current` is its current state from the API, or
  * NULL if unavailable. */
 static bool explain_incident(const struct explain_context *s, const struct firing *f,
-                             struct json_object *incident, struct buf *b, struct buf *hint)
+                             struct json_object *current, struct buf *b, struct buf *hint)
 {
+    struct json_object *incident = f->resolved_ms == 0 ? current : NULL;
     const char *who = s->user != NULL ? s->user : s->receiver;
     struct json_object *ack = find_ack(f), *page;
     struct buf suppression CLEARED = BUF_EMPTY;
@@ -453,6 +486,10 @@ static bool explain_incident(const struct explain_context *s, const struct firin
     size_t n;
 
     page = find(s, f, "paged", &n);
+    if (page == NULL)
+        page = find(s, f, "page_unconfirmed", &n);
+    if (page == NULL)
+        page = find_page_in_flight(s, f, current);
     if (page == NULL && s->receiver != NULL && explain_edge_has_receiver(s, s->receiver))
         return false;
     if (explain_inhibited_alert(f, incident, b, hint))
@@ -509,7 +546,7 @@ bool explain_paged(const struct explain_context *s, const struct firing *f, stru
 
     if (f->incident.n == 0)
         return explain_partition(s, f, b, hint);
-    if (s->now && f->resolved_ms == 0)
+    if (s->now)
         get_incident(s, f, &response);
     return explain_incident(s, f, response.json, b, hint);
 }

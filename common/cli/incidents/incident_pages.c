@@ -25,7 +25,7 @@ static bool is_page_or_ack(struct json_object *entry, bool acks)
 {
     struct str what = am_text_of(entry, "what");
 
-    return STR_IS_ONE_OF(what, "paged", "page refused") ||
+    return STR_IS_ONE_OF(what, "paged", "page unconfirmed", "page refused") ||
            (acks && STR_IS_ONE_OF(what, "acknowledged", "unacknowledged"));
 }
 

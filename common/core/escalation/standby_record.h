@@ -67,7 +67,7 @@ struct standby_record {
 };
 
 /* A page that an edge has sent, and its final result. It is one element of a record's `pages`
- * list. */
+ * or `unconfirmed_pages` list. */
 struct standby_sent_page {
     char id[17];
     char receiver[129];              /* Name of the receiver. */
@@ -76,8 +76,23 @@ struct standby_sent_page {
     int64_t at_wall_ms;
     uint64_t step;
     bool rejected;
+    bool unconfirmed; /* The receiver has not responded, so the page may have arrived. */
     unsigned earlier; /* Number of earlier pages to the receiver that are not listed separately. */
 };
+
+/* Returns the type of the page's entry in a timeline. */
+static inline const char *standby_sent_page_event(const struct standby_sent_page *p)
+{
+    if (p->unconfirmed)
+        return "page unconfirmed";
+    return p->rejected ? "page refused" : "paged";
+}
+
+/* Unconfirmed pages have their own list, because an older release would show them as accepted. */
+static inline const char *standby_page_list_name(bool unconfirmed)
+{
+    return unconfirmed ? "unconfirmed_pages" : "pages";
+}
 
 enum standby_reader {
     /* An edge continues the escalation from the record, so it reads and validates all members. */

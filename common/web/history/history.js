@@ -27,6 +27,7 @@ const MAX_NAMED = 3; // Maximum number of alerts listed for one notification.
  */
 const TARGET_EVENTS = {
   paged: "Paged",
+  page_unconfirmed: "Sent an unconfirmed page to",
   page_refused: "Failed to page",
   not_delivered: "Page not delivered to",
   told: "Follow-up sent to",
@@ -199,7 +200,7 @@ function deliveryDetails(l) {
  */
 function message(l) {
   const [name = "", by = ""] = (l.to || "").split("/"), round = (l.round || 0) > 1 ? ` of round ${l.round}` : "";
-  const cause = l.cause === "step" && l.step ? `step ${l.step}${round}` : l.what === "paged" ? pageReason(l.cause || "") : l.cause;
+  const cause = l.cause === "step" && l.step ? `step ${l.step}${round}` : ["paged", "page_unconfirmed"].includes(l.what) ? pageReason(l.cause || "") : l.cause;
   return [...eventLabel(l.what, l.user ? displayName(l.user) : name, "strong"), l.user && by ? ` via ${by}` : "", deliveryDetails({ ...l, cause })];
 }
 
@@ -266,7 +267,7 @@ const MARKS = [
   ["pulse", "critical", ["fires", "opened", "reopened", "new_alerts", "site_affected"]],
   ["check", "fine", ["ended", "timed_out", "resolved"]],
   ["eye", "warning", ["acknowledged"]],
-  ["send", "info", ["notified", "notified_by_another", "paged", "told"]],
+  ["send", "info", ["notified", "notified_by_another", "paged", "page_unconfirmed", "told"]],
   ["warning", "critical", ["not_notified", "not_forwarded", "refused", "dropped", "page_refused", "not_delivered", "not_told", "nobody", "exhausted"]],
   ["muted", "neutral", ["muted", "silence", "inhibited", "no_notification"]],
   ["up", "warning", ["escalated", "severity", "threshold"]],

@@ -14,7 +14,7 @@ import { button } from "../lib/ui.js";
 const ROWS_PER_STEP = 100;
 // The text of these events is a list of labels or a routine reason, so it appears only when the line is expanded.
 const ROUTINE = new Set(["alert firing", "alert resolved", "paged"]);
-const TO_RECIPIENT = new Set(["paged", "page refused", "not delivered", "told", "not told", "owner"]);
+const TO_RECIPIENT = new Set(["paged", "page unconfirmed", "page refused", "not delivered", "told", "not told", "owner"]);
 
 /**
  * Creates a list that renders its rows in batches.

@@ -196,7 +196,7 @@ function response(i, runAction) {
  * @param {Entry} e
  */
 function nameStandbyUser(e) {
-  const [, text, user = e.user] = (e.what === "paged" && /^(standby, .*), for user (.+)$/.exec(e.text || "")) || [];
+  const [, text, user = e.user] = (["paged", "page unconfirmed"].includes(e.what) && /^(standby, .*), for user (.+)$/.exec(e.text || "")) || [];
   if (text) e.text = text;
   if (user) e.who = `${user}/${e.who}`;
 }

@@ -19,7 +19,7 @@ const LOOKS = new Map([
   ["step", ["up", "neutral"]], ["paged", ["bell", "neutral"]], ["told", ["send", "neutral"]], ["site affected", ["server", "neutral"]],
   ["deferred", ["clock", "neutral"]], ["inhibited", ["muted", "neutral"]], ["owner", ["route", "neutral"]],
   ["page refused", ["cross", "critical"]], ["not delivered", ["cross", "critical"]], ["nobody", ["cross", "critical"]],
-  ["not told", ["cross", "warning"]], ["exhausted", ["warning", "warning"]],
+  ["page unconfirmed", ["bell", "warning"]], ["not told", ["cross", "warning"]], ["exhausted", ["warning", "warning"]],
   ["alert firing", ["bell", "critical"]], ["alert resolved", ["check", "fine"]],
   ["site unreachable", ["server", "critical"]], ["site reachable", ["server", "fine"]],
 ]);
@@ -60,7 +60,7 @@ function fold(entries) {
 /** @param {Folded} folded */
 function row({ entry: e, times, since }) {
   const event = eventName(e), who = isTargetEvent(event) ? e.who?.replace(/^(.*?)\//, (_, user) => `${displayName(user)} via `) : e.who && displayName(e.who);
-  const text = event !== "paged" ? e.text : e.text && e.text !== "step" && pageReason(e.text);
+  const text = !["paged", "page_unconfirmed"].includes(event) ? e.text : e.text && e.text !== "step" && pageReason(e.text);
   const [shape, tone] = eventLook(e.what);
   return element("li", { class: tone }, element("span", { class: "marker" }, icon(shape)),
     element("div", {}, element("span", { class: "text" }, ...eventLabel(event, who, "bdi"), ...(text ? [": ", element("bdi", { class: "remark" }, text)] : [])),

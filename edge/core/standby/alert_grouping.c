@@ -522,7 +522,7 @@ static void update_incident(const struct review *v, struct standby_incident *i)
     i->ready_mono_ms =
         i->seen.due_mono_ms > now_ms ? i->seen.due_mono_ms : min_i64(i->ready_mono_ms, now_ms);
     if (i->seen.pageable == 0) {
-        standby_drop_pages(v->e, i, PAGES_ALL, v->out);
+        standby_withdraw_pages(v->e, i, v->out);
         i->pageable_mono_ms = 0;
     } else if (i->pageable_mono_ms == 0) {
         i->pageable_mono_ms = now_ms;

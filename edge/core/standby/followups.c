@@ -54,17 +54,22 @@ void tracked_page_drop(struct standby_followups *t, struct followup_message *p, 
     free(p);
 }
 
+void tracked_page_write(struct json_writer *w, const struct tracked_page_row *r)
+{
+    JSON_PUT_FIELDS(w, fields, r);
+    json_key_array(w, "alerts");
+    for (size_t n = 0; n < r->alerts_n; n++)
+        json_add_hex(w, r->alerts[n]);
+    json_close_array(w);
+}
+
 void tracked_page_store(const struct followup_message *p, struct out *out)
 {
     struct json_writer w;
     struct buf b CLEARED = BUF_EMPTY;
 
     json_begin(&w, &b);
-    JSON_PUT_FIELDS(&w, fields, &p->r);
-    json_key_array(&w, "alerts");
-    for (size_t n = 0; n < p->alerts_n; n++)
-        json_add_hex(&w, p->alerts[n]);
-    json_close_array(&w);
+    tracked_page_write(&w, &p->r);
     out_put(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id), json_end(&w));
 }
 
@@ -120,7 +125,7 @@ static struct followup_message *add_page(struct standby_followups *t, struct sta
     if (old == NULL) {
         old = sent_page_to_evict(&i->facts.paged);
         if (old == NULL && t->outbox.n >= PAGES_MAX)
-            old = page_of(TAILQ_FIRST(&t->outbox.messages))->fact;
+            old = tracked_page_of(TAILQ_FIRST(&t->outbox.messages))->fact;
         t->count.forgotten += old != NULL;
     }
     if (old != NULL)
@@ -179,9 +184,9 @@ void standby_followups_continue_page(const struct standby_incident *i,
     ret->address = arena_str(a, str_from(last->r.address));
 }
 
-static struct tracked_page_row new_row(const struct edge *e, const struct standby_incident *i,
-                                       const struct standby_recipient *r,
-                                       const struct receiver_integration *to, int64_t wall_ms)
+struct tracked_page_row tracked_page_new_row(const struct edge *e, const struct standby_incident *i,
+                                             const struct standby_recipient *r,
+                                             const struct receiver_integration *to, int64_t wall_ms)
 {
     struct tracked_page_row row = {.at_wall_ms = wall_ms,
                                    .opened_wall_ms = wall_ms,
@@ -196,81 +201,87 @@ static struct tracked_page_row new_row(const struct edge *e, const struct standb
     str_copy(row.receiver, sizeof(row.receiver), r->target);
     (void)snprintf(row.integration, sizeof(row.integration), "%s[%zu]", to->integration->name,
                    to->index);
+    tracked_page_add_alerts(e, i, &row);
     return row;
 }
 
-void tracked_page_add_alerts(const struct edge *e, struct followup_message *p)
+void tracked_page_add_alerts(const struct edge *e, const struct standby_incident *i,
+                             struct tracked_page_row *r)
 {
-    VEC_EACH (&p->incident->firing, uint64_t, fp) {
+    VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
-            p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, paging_starts_wall_ms(e, a));
-        if (a != NULL && p->alerts_n < FOLLOWUP_ALERTS_MAX)
-            p->alerts[p->alerts_n++] = *fp;
+            r->opened_wall_ms = min_i64(r->opened_wall_ms, paging_starts_wall_ms(e, a));
+        if (a != NULL && r->alerts_n < FOLLOWUP_ALERTS_MAX)
+            r->alerts[r->alerts_n++] = *fp;
     }
 }
 
-void standby_followups_track(struct edge *e, struct standby_incident *i,
-                             const struct standby_recipient *r,
-                             const struct outbox_message *message, struct now now, struct out *out)
+void tracked_page_describe(const struct standby_incident *i, const struct outbox_message *message,
+                           struct tracked_page_row *r)
 {
-    struct standby_followups *t = &edge_standby(e)->followups;
     const struct attempt *page = &message->attempt;
     const struct receiver_integration *to = page->to;
     int64_t open_ms = attempt_open_ms(page);
-    struct tracked_page_row row = new_row(e, i, r, to, now.wall_ms);
     const struct sent_page *earlier;
-    struct followup_message *p;
 
     if (to->integration->keeps_pages)
-        str_copy(row.key, sizeof(row.key), message_key(page->call));
-    str_copy(row.address, sizeof(row.address), page->call->address);
-    tracked_page_save_handle(&row, page);
-    row.self_repeating =
-        row.handle[0] != '\0' || (!to->integration->keeps_pages && page->call->escalates_ms > 0);
-    row.open_until_wall_ms = open_ms > 0 ? now.wall_ms + open_ms : 0;
-    earlier = sent_page_find(&i->facts.paged, row.receiver, row.integration, row.key);
-    if (earlier != NULL) {
-        if (page->call->continues_open_page || message->digest_id != 0)
-            row.open_until_wall_ms = earlier->message->r.open_until_wall_ms;
-        if (message->digest_id != 0) {
-            memcpy(row.address, earlier->message->r.address, sizeof(row.address));
-            memcpy(row.handle, earlier->message->r.handle, sizeof(row.handle));
-        }
-        row.self_repeating |= earlier->message->r.self_repeating;
+        str_copy(r->key, sizeof(r->key), message_key(page->call));
+    str_copy(r->address, sizeof(r->address), page->call->address);
+    tracked_page_save_handle(r, page);
+    r->self_repeating =
+        r->handle[0] != '\0' || (!to->integration->keeps_pages && page->call->escalates_ms > 0);
+    r->open_until_wall_ms = open_ms > 0 ? r->at_wall_ms + open_ms : 0;
+    r->flapping = i->flapping;
+    earlier = sent_page_find(&i->facts.paged, r->receiver, r->integration, r->key);
+    if (earlier == NULL)
+        return;
+    if (page->call->continues_open_page || message->digest_id != 0)
+        r->open_until_wall_ms = earlier->message->r.open_until_wall_ms;
+    if (message->digest_id != 0) {
+        memcpy(r->address, earlier->message->r.address, sizeof(r->address));
+        memcpy(r->handle, earlier->message->r.handle, sizeof(r->handle));
     }
-    p = add_page(t, i, &row, now.mono_ms, out);
-    tracked_page_add_alerts(e, p);
-    standby_reconcile_soon(edge_standby(e), i, now);
-    tracked_page_store(p, out);
+    r->self_repeating |= earlier->message->r.self_repeating;
+}
+
+void tracked_page_add(struct standby *s, struct standby_incident *i,
+                      const struct tracked_page_row *r, int64_t at_mono_ms, struct out *out)
+{
+    tracked_page_store(add_page(&s->followups, i, r, at_mono_ms, out), out);
+}
+
+bool tracked_page_read(struct json_object *o, struct tracked_page_row *ret)
+{
+    struct json_object *alerts = NULL;
+
+    if (JSON_GET_FIELDS(o, fields, ret, NULL) != 0 || ret->incident[0] == '\0')
+        return false;
+    if (ret->last_sent > NOTICE_ACKNOWLEDGED && ret->last_sent != NOTICE_RESOLVED)
+        return false;
+    if (json_get_array(o, "alerts", &alerts, NULL) != 0)
+        return false;
+    JSON_EACH (alerts, it) {
+        if (ret->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
+            str_to_hex_u64(json_str(it.o), &ret->alerts[ret->alerts_n]))
+            ret->alerts_n++;
+    }
+    return true;
 }
 
 static void restore_page(struct standby *s, struct str key, struct json_object *o, struct now now)
 {
-    struct json_object *alerts = NULL;
     struct tracked_page_row r = {0};
     struct standby_incident *i;
     struct followup_message *p;
 
-    if (JSON_GET_FIELDS(o, fields, &r, NULL) != 0)
+    if (!tracked_page_read(o, &r) || !str_eq_c(key, r.id))
         return;
-    if (!str_eq_c(key, r.id) || r.incident[0] == '\0')
-        return;
-    if (r.last_sent > NOTICE_ACKNOWLEDGED && r.last_sent != NOTICE_RESOLVED)
-        return;
-    if (json_get_array(o, "alerts", &alerts, NULL) != 0)
-        return;
-
     i = standby_add_incident(s, str_from(r.incident), str_from(r.title));
     i->flapping |= r.flapping;
     p = add_page(&s->followups, i, &r, mono_of(r.at_wall_ms, now), NULL);
     p->resolved_mono_ms = mono_of(r.resolved_wall_ms, now);
-    JSON_EACH (alerts, it) {
-        if (p->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
-            str_to_hex_u64(json_str(it.o), &p->alerts[p->alerts_n]))
-            p->alerts_n++;
-    }
 }
 
 void standby_followups_restore(struct standby *s, const struct row_op *row, struct now now)
@@ -297,15 +308,12 @@ static void yield_recipient(struct edge *e, struct standby_incident *i,
     for (size_t n = 0; n < r->receiver->n && t->outbox.n < PAGES_MAX / 2; n++) {
         const struct receiver_integration *to = &r->receiver->v[n];
         struct tracked_page_row row;
-        struct followup_message *p;
 
         if (to->integration->keeps_pages || !standby_recipient_suits(r, to))
             continue;
-        row = new_row(e, i, r, to, i->r.step_wall_ms);
+        row = tracked_page_new_row(e, i, r, to, i->r.step_wall_ms);
         row.is_from_peer = true;
-        p = add_page(t, i, &row, i->step_mono_ms, out);
-        tracked_page_add_alerts(e, p);
-        tracked_page_store(p, out);
+        tracked_page_add(edge_standby(e), i, &row, i->step_mono_ms, out);
     }
 }
 

@@ -38,10 +38,6 @@ void standby_followups_continue_page(const struct standby_incident *i,
                                      const struct standby_recipient *r,
                                      const struct receiver_integration *to, struct now now,
                                      struct notice_page *ret, struct arena *a);
-/* Starts tracking a page that an integration has accepted or may have received. */
-void standby_followups_track(struct edge *e, struct standby_incident *i,
-                             const struct standby_recipient *r,
-                             const struct outbox_message *message, struct now now, struct out *out);
 /* Stops tracking this edge's pages to the receivers of the incident's last step, if another edge
  * has paged them for that step and so sends their follow-ups. Pages that opened an alert in a
  * service stay tracked, because only this edge can close them. */

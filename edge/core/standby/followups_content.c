@@ -58,8 +58,8 @@ static size_t notice_alerts(const struct edge *e, const struct followup_message 
 {
     size_t n = expired_alerts(e, p, a, v);
 
-    for (size_t k = 0; k < p->alerts_n && n < FOLLOWUP_ALERTS_MAX; k++) {
-        const struct alert *from = find_listed(e, p, p->alerts[k]);
+    for (size_t k = 0; k < p->r.alerts_n && n < FOLLOWUP_ALERTS_MAX; k++) {
+        const struct alert *from = find_listed(e, p, p->r.alerts[k]);
 
         if (from != NULL)
             v[n++] = standby_notice_alert(e, from, a);
@@ -160,21 +160,21 @@ const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_me
                                           size_t n, struct arena *a, struct now now)
 {
     struct digest_entry *entries = ARENA_ARRAY(a, struct digest_entry, n);
-    struct notice recipient = {.user = user_copy(a, page_of(v[0])->person),
+    struct notice recipient = {.user = user_copy(a, tracked_page_of(v[0])->person),
                                .external_url = edge_options(e)->external_url};
     struct notice_page *page;
 
     for (size_t k = 0; k < n; k++) {
-        const struct followup_message *p = page_of(v[k]);
+        const struct followup_message *p = tracked_page_of(v[k]);
         const struct alert *first =
-            p->alerts_n > 0 ? alerts_find(edge_alerts(e), p->alerts[0]) : NULL;
+            p->r.alerts_n > 0 ? alerts_find(edge_alerts(e), p->r.alerts[0]) : NULL;
 
         entries[k] = (struct digest_entry){.page = notice_page(p, now, a),
                                            .rank = p->event == NOTICE_REOPENED};
         if (first != NULL)
             entries[k].labels = labels_copy(a, alert_labels(first, a));
         entries[k].page->detail = standby_detail(entries[k].labels);
-        standby_set_listing(e, entries[k].page, p->alerts, p->alerts_n, a);
+        standby_set_listing(e, entries[k].page, p->r.alerts, p->r.alerts_n, a);
         recipient.receiver = entries[k].page->target;
     }
     return digest_notice(entries, n, NULL, &recipient, &page, a);

@@ -31,6 +31,8 @@ struct tracked_page_row {
     char key[FOLLOWUP_KEY_N + 1];
     int64_t at_wall_ms, opened_wall_ms;
     uint64_t step, generation;
+    uint64_t alerts[FOLLOWUP_ALERTS_MAX];
+    size_t alerts_n;
     /* The last follow-up that was completed, and the one whose sending has started. Each is an enum
      * notice_event, with NOTICE_PAGE for none. */
     unsigned last_sent, sending;
@@ -58,8 +60,6 @@ struct followup_message {
     struct tracked_page_row r;
     struct standby_incident *incident;
     struct sent_page *fact;
-    uint64_t alerts[FOLLOWUP_ALERTS_MAX];
-    size_t alerts_n;
     int64_t at_mono_ms;
     int64_t resolved_mono_ms; /* r.resolved_wall_ms on the monotonic clock. */
     /* The follow-up that is scheduled or being sent, or NOTICE_PAGE if there is none. */
@@ -71,7 +71,7 @@ struct followup_message {
     struct outbox_message outgoing;
 };
 
-static inline struct followup_message *page_of(struct outbox_message *m)
+static inline struct followup_message *tracked_page_of(struct outbox_message *m)
 {
     return CONTAINER_OF(m, struct followup_message, outgoing);
 }
@@ -85,7 +85,23 @@ void tracked_page_store(const struct followup_message *p, struct out *out);
 /* Saves the handle of the message that `sent` has posted, if follow-ups can update that message. */
 void tracked_page_save_handle(struct tracked_page_row *r, const struct attempt *sent);
 /* Adds the incident's firing alerts to the list of alerts in the page's follow-ups. */
-void tracked_page_add_alerts(const struct edge *e, struct followup_message *p);
+void tracked_page_add_alerts(const struct edge *e, const struct standby_incident *i,
+                             struct tracked_page_row *r);
+/* Returns the row for a page that is sent at `wall_ms`, with the alerts that are firing now. */
+struct tracked_page_row tracked_page_new_row(const struct edge *e, const struct standby_incident *i,
+                                             const struct standby_recipient *r,
+                                             const struct receiver_integration *to,
+                                             int64_t wall_ms);
+/* Copies into the row what the request and any response say about the page in the service. */
+void tracked_page_describe(const struct standby_incident *i, const struct outbox_message *message,
+                           struct tracked_page_row *r);
+/* Starts tracking a page that an integration has accepted or may have received. */
+void tracked_page_add(struct standby *s, struct standby_incident *i,
+                      const struct tracked_page_row *r, int64_t at_mono_ms, struct out *out);
+/* Writes the row's members into an open object. */
+void tracked_page_write(struct json_writer *w, const struct tracked_page_row *r);
+/* Returns false if the row is malformed. *ret must be zeroed. */
+bool tracked_page_read(struct json_object *o, struct tracked_page_row *ret);
 /* Records that the receiver has received the follow-up p->event, or may have received it. */
 void tracked_page_record_sent(struct followup_message *p, struct now now, struct out *out);
 

@@ -33,7 +33,7 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
                         struct now now, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
-    struct followup_message *p = page_of(m);
+    struct followup_message *p = tracked_page_of(m);
 
     if (result == ATTEMPT_ACCEPTED) {
         t->count.sent[p->event]++;
@@ -82,7 +82,7 @@ static bool is_left_to_peer(const struct edge *e, const struct followup_message 
 static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
-    struct followup_message *p = page_of(m);
+    struct followup_message *p = tracked_page_of(m);
     struct standby_recipient recipient = {.person = NULL};
     const struct receiver_integration *to = integration_of(e, p, &recipient);
     bool left_to_peer = is_left_to_peer(e, p);
@@ -122,28 +122,28 @@ static void record_sending(struct followup_message *p, struct out *out)
 static const struct notice *build(void *e, struct outbox_message *m, struct now now,
                                   struct out *out)
 {
-    record_sending(page_of(m), out);
-    m->call.page_handle = arena_str(m->call.arena, str_from(page_of(m)->r.handle));
-    return tracked_page_notice(e, page_of(m), now, m->call.arena);
+    record_sending(tracked_page_of(m), out);
+    m->call.page_handle = arena_str(m->call.arena, str_from(tracked_page_of(m)->r.handle));
+    return tracked_page_notice(e, tracked_page_of(m), now, m->call.arena);
 }
 
 static const struct notice *build_digest(void *e, struct outbox_message *const *v, size_t n,
                                          struct arena *a, struct now now, struct out *out)
 {
     for (size_t k = 0; k < n; k++)
-        record_sending(page_of(v[k]), out);
+        record_sending(tracked_page_of(v[k]), out);
     return tracked_pages_digest(e, v, n, a, now);
 }
 
 /* The follow-up may have become outdated while its request was in flight. */
 static void on_retrying(void *e, struct outbox_message *m, struct out *out UNUSED)
 {
-    standby_reconcile_soon(edge_standby(e), page_of(m)->incident, (struct now){0});
+    standby_reconcile_soon(edge_standby(e), tracked_page_of(m)->incident, (struct now){0});
 }
 
 static void discard(void *e, struct outbox_message *m)
 {
-    tracked_page_drop(&edge_standby(e)->followups, page_of(m), NULL);
+    tracked_page_drop(&edge_standby(e)->followups, tracked_page_of(m), NULL);
 }
 
 const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
@@ -215,7 +215,7 @@ static void schedule(struct standby *s, const struct decide_input *in, struct fo
 /* A peer's record can arrive before its alerts, whose absence then does not mean a resolve. */
 static bool awaits_alerts(const struct followup_message *p)
 {
-    return p->r.is_from_peer && p->alerts_n == 0;
+    return p->r.is_from_peer && p->r.alerts_n == 0;
 }
 
 /* Returns when the page needs no more follow-ups, because it is closed and cannot reopen. */
@@ -246,7 +246,7 @@ int64_t standby_followups_review(struct edge *e, struct standby_incident *i, str
         struct followup_message *p = i->facts.paged.v[n]->message;
 
         if (awaits_alerts(p) && i->firing.n > 0) {
-            tracked_page_add_alerts(e, p);
+            tracked_page_add_alerts(e, i, &p->r);
             tracked_page_store(p, out);
         }
         if (forgotten_mono(s, p) <= now.mono_ms) {

@@ -238,7 +238,7 @@ static void make_room(struct standby_incident *i)
         struct standby_sent_page *next = &i->page_log.v[n];
 
         if (strcmp(next->receiver, old->receiver) == 0 && strcmp(next->user, old->user) == 0 &&
-            next->rejected == old->rejected) {
+            next->rejected == old->rejected && next->unconfirmed == old->unconfirmed) {
             next->earlier += old->earlier + 1;
             break;
         }
@@ -253,28 +253,47 @@ void standby_page_log_add(struct standby_incident *i, const struct standby_sent_
         make_room(i);
 }
 
-void standby_page_log_write(struct json_writer *w, const struct standby_incident *i)
+static void write_pages(struct json_writer *w, const struct standby_incident *i, bool unconfirmed)
 {
-    if (i->page_log.n == 0)
-        return;
-    json_key_array(w, "pages");
-    VEC_EACH (&i->page_log, const struct standby_sent_page, p)
+    size_t written = 0;
+
+    VEC_EACH (&i->page_log, const struct standby_sent_page, p) {
+        if (p->unconfirmed != unconfirmed)
+            continue;
+        if (written++ == 0)
+            json_key_array(w, standby_page_list_name(unconfirmed));
         standby_sent_page_write(w, p);
-    json_close_array(w);
+    }
+    if (written > 0)
+        json_close_array(w);
 }
 
-void standby_page_log_restore(struct standby_incident *i, struct json_object *record)
+void standby_page_log_write(struct json_writer *w, const struct standby_incident *i)
+{
+    write_pages(w, i, false);
+    write_pages(w, i, true);
+}
+
+static void restore_pages(struct standby_incident *i, struct json_object *record, bool unconfirmed)
 {
     struct json_object *list = NULL;
 
-    if (json_get_array(record, "pages", &list, NULL) < 0)
+    if (json_get_array(record, standby_page_list_name(unconfirmed), &list, NULL) < 0)
         return;
     JSON_EACH (list, it) {
         struct standby_sent_page p;
 
-        if (standby_sent_page_read(it.o, &p))
-            standby_page_log_add(i, &p);
+        if (!standby_sent_page_read(it.o, &p))
+            continue;
+        p.unconfirmed = unconfirmed;
+        standby_page_log_add(i, &p);
     }
+}
+
+void standby_page_log_restore(struct standby_incident *i, struct json_object *record)
+{
+    restore_pages(i, record, false);
+    restore_pages(i, record, true);
 }
 
 /* ---- links ---- */

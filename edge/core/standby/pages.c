@@ -15,6 +15,7 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/messages.h"
+#include "edge/core/standby/page_records.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
@@ -33,6 +34,8 @@ struct standby_page {
     struct now sent_at;          /* When the page was last sent. */
     int64_t code_wall_ms;        /* The time in the reply code of the last try, or 0. */
     bool has_fired_again;        /* The page follows a resolved notification. */
+    bool is_withdrawn;           /* The page only waits for the result of its request. */
+    struct page_record *record;  /* The last try if the page may have arrived, or NULL. */
     struct outbox_message outgoing;
     TAILQ_ENTRY(standby_page) link;
 };
@@ -87,12 +90,24 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
     free(p);
 }
 
-/* Cancels and frees a page. If the page may already have been delivered, its receiver still gets
- * follow-ups. */
+/* If the page may have been delivered, it stays in the log, and its receiver gets follow-ups. */
+static void finish_record(struct standby *s, struct standby_page *p, bool is_accepted,
+                          struct out *out)
+{
+    if (p->record != NULL && (is_accepted || attempt_may_have_arrived(&p->outgoing.attempt)))
+        standby_page_record_finish(s, p->incident, p->record, &p->outgoing, is_accepted, out);
+    else
+        standby_page_record_free(p->incident, p->record);
+    p->record = NULL;
+}
+
 static void cancel_page(struct edge *e, struct standby_page *p, struct out *out)
 {
-    if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        standby_followups_track(e, p->incident, &p->to, &p->outgoing, p->sent_at, out);
+    if (out != NULL && p->record != NULL) {
+        finish_record(edge_standby(e), p, false, out);
+        standby_store_incident(p->incident, out);
+        standby_reconcile_soon(edge_standby(e), p->incident, p->sent_at);
+    }
     free_page(edge_standby(e), p, out);
 }
 
@@ -110,7 +125,7 @@ static bool is_selected(const struct standby_page *p, enum standby_pages which)
     case PAGES_UNSENT:
         return !outbox_is_in_flight(&p->outgoing);
     case PAGES_SUPERSEDED:
-        return !is_in_digest(p);
+        return p->is_withdrawn || !is_in_digest(p);
     case PAGES_OF_STEP:
         return p->step == p->incident->r.steps;
     }
@@ -126,6 +141,15 @@ void standby_drop_pages(struct edge *e, struct standby_incident *i, enum standby
         if (is_selected(p, which))
             cancel_page(e, p, out);
     }
+}
+
+void standby_withdraw_pages(struct edge *e, struct standby_incident *i, struct out *out)
+{
+    struct standby_page *p;
+
+    standby_drop_pages(e, i, PAGES_UNSENT, out);
+    TAILQ_FOREACH (p, &i->pages, link)
+        p->is_withdrawn = true;
 }
 
 void standby_mark_step_split(struct standby_incident *i)
@@ -619,23 +643,23 @@ static void update_step(struct edge *e, struct standby_incident *i, struct now n
     standby_incident_changed(edge_standby(e), i, out);
 }
 
-/* If the page opened an alert in a service such as PagerDuty, the entry's ID is the beginning of
- * that alert's key, so that the global tier can match the service's webhooks to the page. */
-static void log_page(struct standby *s, const struct standby_page *p, bool accepted, struct now now)
+static void log_rejection(struct standby *s, const struct standby_page *p, struct now now)
 {
-    const struct attempt *sent = &p->outgoing.attempt;
-    struct str user = p->to.user;
-    struct standby_sent_page x = {
-        .at_wall_ms = now.wall_ms, .step = p->step, .rejected = !accepted};
+    struct standby_sent_page x = {.at_wall_ms = now.wall_ms, .step = p->step, .rejected = true};
 
     (void)snprintf(x.id, sizeof(x.id), "%016lx", rand_u64(&s->rand));
-    str_copy(x.receiver, sizeof(x.receiver), accepted ? p->to.receiver->name : p->to.target);
+    str_copy(x.receiver, sizeof(x.receiver), p->to.target);
     str_copy(x.shown_id, sizeof(x.shown_id), str_from(standby_display_id(p->incident)));
-    if (accepted && user.n < sizeof(x.user)) /* No user in global.yml has a longer name. */
-        str_copy(x.user, sizeof(x.user), user);
-    if (accepted && sent->to->integration->keeps_pages && !sent->call->continues_open_page)
-        str_copy(x.id, sizeof(x.id), str_sub(message_key(sent->call), 0, sizeof(x.id) - 1));
     standby_page_log_add(p->incident, &x);
+}
+
+static void on_sent(void *e, struct outbox_message *m, struct out *out)
+{
+    struct standby_page *p = page_of(m);
+
+    standby_page_record_free(p->incident, p->record);
+    p->record = standby_page_record_add(e, p->incident, &p->to, m, p->step, p->sent_at);
+    standby_store_incident(p->incident, out);
 }
 
 static void on_finished(void *e, struct outbox_message *m, enum attempt_state result,
@@ -645,13 +669,13 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
     struct standby_page *p = page_of(m);
     struct standby_incident *i = p->incident;
 
-    log_page(s, p, result == ATTEMPT_ACCEPTED, now);
+    finish_record(s, p, result == ATTEMPT_ACCEPTED, out);
     if (result == ATTEMPT_ACCEPTED) {
         OUT_LOG(out, LOG_INFO, COMPONENT, "page sent", KV("incident", (const char *)i->r.id),
                 KV("target", p->to.target), KV("step", p->step),
                 KV("possible_duplicate", m->duplicate_cause));
-        standby_followups_track(e, i, &p->to, m, now, out);
     } else {
+        log_rejection(s, p, now);
         attempt_log_lost(&s->pages.attempts, &m->attempt, "giving up on a page", now, out);
     }
     record_outcome(p, result == ATTEMPT_ACCEPTED ? FAILURE_NONE : FAILURE_REJECTED);
@@ -659,13 +683,19 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
     update_step(e, i, now, out);
 }
 
-/* Cancels the retry if standby has ended, because a global node is then responsible for paging. */
+/* Cancels the retry if the page was withdrawn, or if a global node is responsible for paging again.
+ */
 static void on_retrying(void *e, struct outbox_message *m, struct out *out)
 {
-    if (edge_standby(e)->on)
-        return;
-    standby_reconcile_soon(edge_standby(e), page_of(m)->incident, (struct now){0});
-    cancel_page(e, page_of(m), out);
+    struct standby_page *p = page_of(m);
+
+    if (!edge_standby(e)->on || p->is_withdrawn) {
+        standby_reconcile_soon(edge_standby(e), p->incident, (struct now){0});
+        cancel_page(e, p, out);
+    } else if (p->record != NULL && !attempt_may_have_arrived(&m->attempt)) {
+        finish_record(edge_standby(e), p, false, out);
+        standby_store_incident(p->incident, out);
+    }
 }
 
 /* If all alerts have resolved since the last review, the page waits for the next review, which
@@ -701,6 +731,7 @@ const struct outbox_kind standby_page_kind = {.component = COMPONENT,
                                               .build = build,
                                               .build_digest = build_digest,
                                               .held = on_held,
+                                              .sent = on_sent,
                                               .retrying = on_retrying,
                                               .finished = on_finished};
 

@@ -31,6 +31,9 @@ enum standby_pages {
 /* Cancels pending pages. `out` is NULL at shutdown and while restoring from the database. */
 void standby_drop_pages(struct edge *e, struct standby_incident *i, enum standby_pages which,
                         struct out *out);
+/* Cancels the pages because no alert needs them. A request in flight continues, because follow-ups
+ * depend on its result (R12), but it is not retried. */
+void standby_withdraw_pages(struct edge *e, struct standby_incident *i, struct out *out);
 bool standby_step_has_pages(const struct standby_incident *i);
 bool standby_target_has_page(const struct standby_incident *i, const char *target);
 /* Returns with which other messages the messages to this integration are combined. */

@@ -11,6 +11,7 @@
 #include "edge/core/standby/decision.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/messages.h"
+#include "edge/core/standby/page_records.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/paging_duty_grant.h"
@@ -283,8 +284,10 @@ static void reconcile_due(struct edge *e, struct standby *s, struct now now, str
     s->due_mono_ms = TIME_NEVER;
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (i->wake_mono_ms <= now.mono_ms) {
-            int64_t step_ms = reconcile_pages(e, i, now, out);
+            int64_t step_ms;
 
+            standby_page_records_recover(s, i, out);
+            step_ms = reconcile_pages(e, i, now, out);
             i->wake_mono_ms = min_i64(step_ms, standby_followups_review(e, i, now, out));
         }
         s->due_mono_ms = min_i64(s->due_mono_ms, i->wake_mono_ms);

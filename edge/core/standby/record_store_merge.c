@@ -7,6 +7,7 @@
 #include "edge/core/standby/answers.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/messages.h"
+#include "edge/core/standby/page_records.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/standby_internal.h"
@@ -122,6 +123,7 @@ void standby_store_incident(struct standby_incident *i, struct out *out)
     if (i->pause.since.wall_ms != 0)
         JSON_PUT(&w, KV("paused_at_ms", i->pause.since.wall_ms));
     standby_page_log_write(&w, i);
+    standby_page_records_write(&w, i);
     out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), json_end(&w));
     i->firings_changed = false;
     i->txn = out_txn(out);
@@ -222,10 +224,10 @@ bool standby_merge_step_and_answer(struct edge *e, struct standby_incident *i,
         return false;
     s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
     if (acked || covers)
-        standby_drop_pages(e, i, PAGES_ALL, out);
-    else if (later)
+        standby_withdraw_pages(e, i, out);
+    if (later)
         standby_drop_pages(e, i, PAGES_SUPERSEDED, out);
-    else
+    else if (paged)
         standby_drop_pages(e, i, PAGES_OF_STEP, out);
     if (later)
         adopt_step(i, r, step_ms, now);
@@ -346,6 +348,7 @@ void standby_restore_record(struct edge *e, const struct row_op *row, struct now
         STANDBY_EACH_FIRING (i, f)
             i->has_fired |= !f->bystander || i->r.steps > 0;
         standby_page_log_restore(i, o);
+        standby_page_records_restore(i, o, now);
     }
     json_object_put(o);
 }

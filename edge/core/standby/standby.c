@@ -15,6 +15,7 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/gossip.h"
+#include "edge/core/standby/page_records.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/record_store_merge.h"
@@ -135,6 +136,7 @@ struct standby_incident *standby_add_incident(struct standby *s, struct str id, 
     i->restart_mono_ms = i->reopened_mono_ms = STANDBY_LONG_AGO;
     i->ack_mono_ms = i->covered_mono_ms = i->cutoff_mono_ms = STANDBY_LONG_AGO;
     TAILQ_INIT(&i->pages);
+    TAILQ_INIT(&i->page_records);
     TAILQ_INSERT_TAIL(&s->incidents, i, link);
     HASH_ADD(hh, s->by_id, r.id, id.n, i);
     return i;
@@ -144,6 +146,7 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
                           struct out *out)
 {
     standby_drop_pages(e, i, PAGES_ALL, out);
+    standby_page_records_clear(i);
     if (out != NULL)
         out_delete(out, EDGE_ROW_STANDBY, str_from(i->r.id));
     HASH_DELETE(hh, s->by_id, i);

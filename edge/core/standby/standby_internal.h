@@ -171,6 +171,7 @@ struct standby_incident {
     struct digest_records digests;
     struct standby_texts texts;
     TAILQ_HEAD(, standby_page) pages;
+    TAILQ_HEAD(, page_record) page_records; /* The pages that await their results. */
     TAILQ_ENTRY(standby_incident) link;
     UT_hash_handle hh;
 };

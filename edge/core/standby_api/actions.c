@@ -44,7 +44,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
     s->count.acks++;
     s->count.snoozes += a->snooze_ms > 0;
     i->seen.pageable = 0;
-    standby_drop_pages(e, i, PAGES_ALL, out);
+    standby_withdraw_pages(e, i, out);
     standby_incident_changed(s, i, out);
     OUT_LOG(out, LOG_INFO, "standby", "incident acknowledged",
             KV("incident", standby_display_id(i)), KV("user", a->user));

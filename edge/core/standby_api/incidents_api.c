@@ -16,6 +16,7 @@
 #include "edge/core/standby/decision.h"
 #include "edge/core/standby/firings.h"
 #include "edge/core/standby/messages.h"
+#include "edge/core/standby/page_records.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/standby_api/actions.h"
 #include "edge/core/standby_api/bulk_actions.h"
@@ -448,21 +449,31 @@ static void timeline_add(struct timeline *t, const struct timeline_entry *e)
     t->v[at] = *e;
 }
 
+static void timeline_add_page(struct timeline *t, const struct standby_config *c,
+                              const struct standby_sent_page *p, struct arena *a)
+{
+    struct str user =
+        p->rejected ? standby_receiver_user(c, str_from(p->receiver)) : str_from(p->user);
+
+    timeline_add(t, &(struct timeline_entry){.at_wall_ms = p->at_wall_ms,
+                                             .what = standby_sent_page_event(p),
+                                             .who = p->receiver,
+                                             .user = user,
+                                             .text = arena_fmt(a, "standby, step %lu", p->step)});
+}
+
 /* Writes `"timeline":[…]`, oldest entry first, in the same form as a global node does. */
 static void write_timeline(struct json_writer *w, const struct standby_config *c,
                            const struct standby_incident *i, struct now now, struct arena *a)
 {
     const struct standby_ack *ack = &i->r.ack;
+    const struct page_record *sending;
     struct timeline t = {0};
 
     VEC_EACH (&i->page_log, const struct standby_sent_page, p)
-        timeline_add(&t, &(struct timeline_entry){
-                             .at_wall_ms = p->at_wall_ms,
-                             .what = p->rejected ? "page refused" : "paged",
-                             .who = p->receiver,
-                             .user = p->rejected ? standby_receiver_user(c, str_from(p->receiver))
-                                                 : str_from(p->user),
-                             .text = arena_fmt(a, "standby, step %lu", p->step)});
+        timeline_add_page(&t, c, p, a);
+    TAILQ_FOREACH (sending, &i->page_records, link)
+        timeline_add_page(&t, c, &sending->entry, a);
     VEC_EACH (&i->notes, const struct standby_note, n)
         timeline_add(&t, &(struct timeline_entry){.at_wall_ms = n->at_wall_ms,
                                                   .what = "note",

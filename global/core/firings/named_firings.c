@@ -71,8 +71,8 @@ static uint64_t known_owner_count(const struct incident *i)
     return ret;
 }
 
-void named_record_message(const struct global *g, struct incident *i, const char *recipient,
-                          struct str key)
+uint64_t named_record_message(const struct global *g, struct incident *i, const char *recipient,
+                              struct str key, const struct awaited_result *awaited)
 {
     struct message_fact fact = {.recipient = unconst(recipient),
                                 .sent_wall_ms = node_now(g).wall_ms,
@@ -80,6 +80,8 @@ void named_record_message(const struct global *g, struct incident *i, const char
                                 .run = i->facts.shared.at.run,
                                 .gaps = i->facts.shared.ends.gaps,
                                 .firings.omits_wall_ms = page_omits_wall_ms(g, i),
+                                .unconfirmed = awaited != NULL,
+                                .awaited = unconst(awaited),
                                 .open_until_mono_ms = open_until_mono(g, i)};
 
     if (!list_firing(i, &fact.firings)) {
@@ -87,8 +89,9 @@ void named_record_message(const struct global *g, struct incident *i, const char
         incident_snapshot_cursors(i, &fact.firings.rows);
     }
     str_copy(fact.key, sizeof(fact.key), key);
-    message_facts_record(&i->facts.messages, &fact);
+    fact.clock = message_facts_record(&i->facts.messages, &fact);
     firing_set_clear(&fact.firings);
+    return fact.clock;
 }
 
 void named_record_reminder(const struct global *g, struct incident *i, const char *recipient,
@@ -105,33 +108,23 @@ void named_record_reminder(const struct global *g, struct incident *i, const cha
     }
     fact.sent_wall_ms = node_now(g).wall_ms;
     fact.failed = false;
+    fact.awaited = NULL;
     str_copy(fact.key, sizeof(fact.key), key);
     message_facts_record(&i->facts.messages, &fact);
 }
 
-static void fail(const struct global *g, struct incident *i, const struct message_fact *m)
+void named_record_failure(const struct global *g, struct incident *i, const struct message_fact *m)
 {
-    message_facts_fail(&i->facts.messages, m);
+    message_facts_finish(&i->facts.messages, m, MESSAGE_FAILED);
     if (i->unnamed_since_mono_ms == 0)
         i->unnamed_since_mono_ms = node_now(g).mono_ms;
-}
-
-void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
-                          int64_t sent_wall_ms)
-{
-    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
-        if (!m->failed && m->sent_wall_ms == sent_wall_ms && strcmp(m->recipient, recipient) == 0) {
-            fail(g, i, m);
-            return;
-        }
-    }
 }
 
 void named_record_undelivered(const struct global *g, struct incident *i, const char *key)
 {
     VEC_EACH (&i->facts.messages, const struct message_fact, m) {
         if (strcmp(m->key, key) == 0)
-            fail(g, i, m);
+            named_record_failure(g, i, m);
     }
 }
 

@@ -7,16 +7,16 @@
 /* M3: the first page of a run also stands for the firings that arrive within this time. */
 #define FIRST_PAGE_OPEN_MS MS_PER_S
 
-/* Records a message that is sent now, and that lists or counts all firing alerts. */
-void named_record_message(const struct global *g, struct incident *i, const char *recipient,
-                          struct str key);
+/* Records a message that is sent now, and that lists or counts all firing alerts. Returns its
+ * clock. `awaited` is NULL if the message's result will not be recorded. */
+uint64_t named_record_message(const struct global *g, struct incident *i, const char *recipient,
+                              struct str key, const struct awaited_result *awaited);
 /* Records a digest that only reminds the recipient of their last page, and so names the same
  * firings. */
 void named_record_reminder(const struct global *g, struct incident *i, const char *recipient,
                            struct str key);
-/* Records that the recipient's message from `sent_wall_ms` has certainly not arrived. */
-void named_record_failure(const struct global *g, struct incident *i, const char *recipient,
-                          int64_t sent_wall_ms);
+/* Records that one of the incident's messages has certainly not arrived. */
+void named_record_failure(const struct global *g, struct incident *i, const struct message_fact *m);
 /* Records a provider's report that the page or digest with this key was not delivered. */
 void named_record_undelivered(const struct global *g, struct incident *i, const char *key);
 /* Adds to `ret` every firing that this node has received or knows from a page of another node. */

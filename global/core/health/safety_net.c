@@ -147,7 +147,8 @@ static bool was_named(const struct global *g, const struct report *report)
     for (size_t n = i->facts.messages.n; n-- > 0;) {
         const struct message_fact *message = &i->facts.messages.v[n];
 
-        if (!message->failed && report_is_in_set(g, report, &message->firings))
+        if (!message->failed && !message->unconfirmed &&
+            report_is_in_set(g, report, &message->firings))
             return true;
         has_cursors |= message->firings.rows.n > 0;
     }

@@ -215,7 +215,7 @@ void timeline_add(struct global *g, struct incident *i, const struct timeline_ev
         timeline_make_room(i, out);
     /* The incident's mirror has only the newest entries, so an older one needs the full timeline.
      */
-    if (t->n > 0 && order_ms < t->v[t->n - 1].order_ms)
+    if (t->n >= TIMELINE_PUBLISH_EVERY && order_ms < t->v[t->n - TIMELINE_PUBLISH_EVERY].order_ms)
         t->published = 0;
     put_row(g, i, insert(t, &e), out);
     /* Write the incident's row too, because the history export reads the incident's details from
@@ -224,12 +224,27 @@ void timeline_add(struct global *g, struct incident *i, const struct timeline_ev
     incident_changed(g, i);
 }
 
+struct timeline_place timeline_reserve(const struct global *g, struct incident *i)
+{
+    i->timeline.order_ms = max_i64(node_now(g).wall_ms, i->timeline.order_ms + 1);
+    return (struct timeline_place){node_now(g).wall_ms, i->timeline.order_ms};
+}
+
+void incident_add_entry_at(struct global *g, struct incident *i, struct out *out, const char *what,
+                           struct str who, struct str text, struct timeline_place place)
+{
+    const struct timeline_event entry = {
+        .at_wall_ms = place.at_wall_ms, .what = str_from(what), .who = who, .text = text};
+
+    timeline_add(g, i, &entry, place.order_ms, out);
+}
+
 void incident_add_event(struct global *g, struct incident *i, struct out *out,
                         const struct timeline_event *entry)
 {
     timeline_add(g, i, entry,
                  entry->at_wall_ms != 0 ? min_i64(entry->at_wall_ms, node_now(g).wall_ms)
-                                        : max_i64(node_now(g).wall_ms, i->timeline.order_ms + 1),
+                                        : timeline_reserve(g, i).order_ms,
                  out);
 }
 

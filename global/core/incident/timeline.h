@@ -13,6 +13,9 @@
  * first. */
 #define TIMELINE_MAX 400
 #define TIMELINE_TEXT_MAX 1024
+/* A long timeline is published in full after this many entries. The incident's mirror has twice as
+ * many of the newest entries. */
+#define TIMELINE_PUBLISH_EVERY 16
 
 struct global;
 struct incident;
@@ -62,6 +65,16 @@ void incident_add_entry_once(struct global *g, struct incident *i, struct out *o
                              const char *what, struct str who, struct str text, struct str key);
 void incident_add_event(struct global *g, struct incident *i, struct out *out,
                         const struct timeline_event *entry);
+
+/* The place of a message in the timeline. A message's entry needs the provider's response, but
+ * belongs before any event that follows the sending, such as the recipient's answer (R12). */
+struct timeline_place {
+    int64_t at_wall_ms, order_ms;
+};
+
+struct timeline_place timeline_reserve(const struct global *g, struct incident *i);
+void incident_add_entry_at(struct global *g, struct incident *i, struct out *out, const char *what,
+                           struct str who, struct str text, struct timeline_place place);
 
 /* Unpacks an entry. The strings in the result are borrowed from `e`. */
 struct timeline_event timeline_read_entry(const struct timeline_entry *e);

@@ -16,8 +16,7 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
-#define MIRRORED_ENTRIES 32
-#define PUBLISH_EVERY (MIRRORED_ENTRIES / 2)
+#define MIRRORED_ENTRIES ((size_t)2 * TIMELINE_PUBLISH_EVERY)
 #define ORDER_MAX_MS (INT64_C(1) << 53)
 
 /* ---- encoding ---- */
@@ -100,8 +99,8 @@ static bool is_due(const struct incident *i)
 
     if (t->n <= MIRRORED_ENTRIES && !t->omitted_from_mirror)
         return false;
-    return t->published == 0 || t->next - t->published >= PUBLISH_EVERY || t->omitted_from_mirror ||
-           t->published_resolved != i->facts.resolved;
+    return t->published == 0 || t->next - t->published >= TIMELINE_PUBLISH_EVERY ||
+           t->omitted_from_mirror || t->published_resolved != i->facts.resolved;
 }
 
 /* Writes the mirror body with all entries, and returns false if it is too large. The body includes
@@ -303,6 +302,23 @@ static void gather_node(const struct global *g, const struct incident *i, struct
     all->left_out += entries > all->n - from ? entries - (all->n - from) : 0;
 }
 
+/* R12: a page that awaits its result has no stored entry yet. The entry can also reach this node
+ * before the result does, if the sender's mirror had no room for its messages. */
+static void gather_awaited_page(const struct message_fact *m, struct arena *a,
+                                struct gathered_entries *all)
+{
+    VEC_EACH (all, const struct gathered_entry, e) {
+        if (e->order_ms == m->awaited->order_ms && str_eq_c(e->event.who, m->recipient))
+            return;
+    }
+    *VEC_PUSH(all) = (struct gathered_entry){.event = {.at_wall_ms = m->sent_wall_ms,
+                                                       .what = STR("page unconfirmed"),
+                                                       .who = arena_str(a, str_from(m->recipient)),
+                                                       .text = STR_EMPTY},
+                                             .order_ms = m->awaited->order_ms,
+                                             .node = arena_str(a, str_from(m->awaited->node))};
+}
+
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
                      struct gathered_entries *ret)
 {
@@ -320,5 +336,9 @@ void timeline_gather(const struct global *g, const struct incident *i, struct ar
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         if (!str_eq_c(node_config(g)->nodes[n].name, node_name(g)))
             gather_node(g, i, node_config(g)->nodes[n].name, a, ret);
+    }
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
+        if (m->awaited != NULL)
+            gather_awaited_page(m, a, ret);
     }
 }

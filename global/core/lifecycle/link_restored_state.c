@@ -13,6 +13,7 @@
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
+#include "global/core/paging/page_records.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/reconcile.h"
 #include "global/core/replication/mirror_kind.h"
@@ -154,6 +155,7 @@ void incident_start(struct global *g, struct out *out)
             owner_link_keys(g, i, out);
         if (i->facts.resolved) {
             pages_record_interrupted(g, i, out);
+            page_records_review(g, i, out);
             followups_review(g, i, out);
             inhibition_restore(g, i);
             if (incident_holds_bystanders(i))

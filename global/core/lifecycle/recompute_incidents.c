@@ -143,6 +143,8 @@ void incident_on_node_gone(struct global *g)
     for (struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
         if (!i->facts.resolved)
             reconcile_schedule(g, i);
+        if (message_facts_await_result(&i->facts.messages))
+            incident_changed(g, i);
     }
 }
 

@@ -165,6 +165,8 @@ static const struct event_kind {
     {"step", "escalation step", "an escalation step started"},
     {"nobody", "no one on call", "no one was paged", NULL, " because "},
     {"paged", "paged", "", " was paged", NULL, history_add_page_reason},
+    {"page_unconfirmed", "unconfirmed page", "",
+     " was paged, but the receiver has not confirmed it", NULL, history_add_page_reason},
     {"page_refused", "page failed", "failed to page ", "", ": ", add_page_error},
     {"not_delivered", "page not delivered", "the page to ", " was not delivered", ": "},
     {"told", "follow-up sent", "", " was notified", " that ", add_followup},

@@ -37,6 +37,7 @@ struct followup_message {
     enum notice_event event; /* The event that this follow-up reports. */
     uint64_t pages_n;        /* The recipient's page count at the last try. */
     int64_t due_mono_ms;
+    struct timeline_place sent; /* When the last try began. */
     /* The send to the page's former service key has finished, so the current key is next
      * (pinned_destination.h). */
     bool to_current_key;
@@ -103,7 +104,6 @@ struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct se
     page.integration = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
     page.key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
     page.self_repeating &= page.key[0] == '\0';
-    page.by = node_name(g);
     if (sent_page_find(&i->facts.paged, page.target, page.integration, page.key) == NULL)
         prepare_eviction(g, i, out);
     incident_changed(g, i);
@@ -117,7 +117,8 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
     bool begins = !page->outgoing.call.continues_open_page && page->outgoing.digest_id == 0;
     const struct sent_page_fact sent = {
         .target = page->target,
-        .sent_wall_ms = page->sent_wall_ms,
+        .by = node_name(g),
+        .sent_wall_ms = page->sent.at_wall_ms,
         .self_repeating =
             begins && (page->outgoing.call.escalates_ms > 0 || page->outgoing.call.handle.n > 0)};
     struct sent_page *p =
@@ -432,11 +433,12 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
     if (m->event != NOTICE_REPLACED)
-        incident_add_entry(
+        incident_add_entry_at(
             g, m->incident, out, "told", str_from(m->to->target),
             arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
                       m->outgoing.duplicate_cause[0] != '\0' ? ", possible duplicate: " : "",
-                      m->outgoing.duplicate_cause));
+                      m->outgoing.duplicate_cause),
+            m->sent);
     finish(g, m, out);
 }
 
@@ -512,10 +514,11 @@ bool sent_pages_await_resolved(const struct global *g, const struct sent_page_li
 static const struct notice *build(void *g, struct outbox_message *outgoing, struct now now UNUSED,
                                   struct out *out UNUSED)
 {
-    const struct followup_message *m = message_of(outgoing);
+    struct followup_message *m = message_of(outgoing);
 
+    m->sent = timeline_reserve(g, m->incident);
     if (m->event == NOTICE_REOPENED)
-        named_record_message(g, m->incident, m->to->target, str_from(m->to->key));
+        (void)named_record_message(g, m->incident, m->to->target, str_from(m->to->key), NULL);
     outgoing->call.page_handle = service_page_handle(g, m->to, outgoing->call.arena);
     return followup_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
                            m->to_current_key, m->outgoing.call.arena);
@@ -527,8 +530,9 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
     struct digest_entry *entries = ARENA_ARRAY(out_arena(out), struct digest_entry, n);
 
     for (size_t k = 0; k < n; k++) {
-        const struct followup_message *m = message_of(v[k]);
+        struct followup_message *m = message_of(v[k]);
 
+        m->sent = timeline_reserve(g, m->incident);
         entries[k] =
             followup_digest_entry(g, m->incident, m->to, m->event, v[k]->duplicate_cause, a);
     }

@@ -30,7 +30,7 @@ extern const struct outbox_kind followup_kind;
 struct global_followups *global_followups_new(void);
 
 /* Records that the integration `to` has accepted a page, or may have accepted it. The caller sets
- * only the target and the time of `page`, and whether it repeats itself. */
+ * only the target, the node and the time of `page`, and whether it repeats itself. */
 struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct sent_page_fact page,
                                  const struct receiver_integration *to, struct str key,
                                  struct out *out);

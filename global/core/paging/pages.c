@@ -17,6 +17,7 @@
 #include "global/core/paging/duplicate_mark.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/page_content.h"
+#include "global/core/paging/page_records.h"
 #include "global/core/paging/page_remarks.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/phone_opt_outs.h"
@@ -80,7 +81,7 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
     if (step_page != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
         step_page->interrupted = false;
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        sent_pages_add_own(g, p, out);
+        page_record_unconfirmed(g, p, out);
     if (out != NULL)
         add_ledger_row(out, LEDGER_PAGE_DROPPED, p, cause);
     free_page(g, p, out);
@@ -296,8 +297,8 @@ static void pages_drop_done(struct global *g, struct incident *i, struct out *ou
 static void page_record_interrupted(struct global *g, struct incident *i,
                                     struct step_page *step_page, struct out *out)
 {
-    const struct sent_page_fact sent = {.target = step_page->target,
-                                        .sent_wall_ms = node_now(g).wall_ms};
+    const struct sent_page_fact sent = {
+        .target = step_page->target, .by = node_name(g), .sent_wall_ms = node_now(g).wall_ms};
     const struct receiver *r;
     bool interrupted = step_page->interrupted && node_context(g)->crashed;
 
@@ -307,6 +308,10 @@ static void page_record_interrupted(struct global *g, struct incident *i,
     if (!interrupted || !step_page_is_pending(step_page) ||
         step_page->due_mono_ms > node_context(g)->started_mono_ms)
         return;
+    /* If the page becomes due again, it is a possible duplicate. */
+    step_page->duplicate_cause = "restart";
+    if (page_record_is_adopted(i, step_page->target))
+        return;
     r = target_receiver(node_config(g), str_from(step_page->target), NULL);
     for (size_t n = 0; r != NULL && n < r->n; n++) {
         char key[DEDUP_KEY_N + 1];
@@ -315,8 +320,6 @@ static void page_record_interrupted(struct global *g, struct incident *i,
         if ((step_page->accepted_by & integration_bit(n)) == 0)
             sent_pages_add(g, i, sent, &r->v[n], str_from(key), out);
     }
-    step_page->duplicate_cause =
-        "restart"; /* If the page becomes due again, it is a possible duplicate. */
 }
 
 void pages_record_interrupted(struct global *g, struct incident *i, struct out *out)
@@ -483,9 +486,9 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
                        str_from(p->outgoing.attempt.error));
     opt_outs_on_rejection(g, p, out);
     if (attempt_may_have_arrived(&p->outgoing.attempt))
-        sent_pages_add_own(g, p, out);
+        page_record_unconfirmed(g, p, out);
     else
-        named_record_failure(g, i, p->target, p->sent_wall_ms);
+        page_record_result(g, p, MESSAGE_FAILED);
     free_page(g, p, out);
     if (step_page != NULL && !has_pages(i, step_page))
         facts_page_finished(step_page, FAILURE_REJECTED);
@@ -601,7 +604,8 @@ static void accepted(struct global *g, struct page *p, struct out *out)
             KV("target", str_from(p->target)), KV("step", p->at.step + 1),
             KV("round", p->at.round + 1), KV("reason", str_from(p->reason.text)),
             KV("possible_duplicate", p->outgoing.duplicate_cause));
-    incident_add_entry(g, i, out, "paged", str_from(p->target), text);
+    incident_add_entry_at(g, i, out, "paged", str_from(p->target), text, p->sent);
+    page_record_result(g, p, MESSAGE_ACCEPTED);
     facts_page_accepted(
         &i->facts,
         &(struct page_outcome){str_from(p->dedup_key), p->target, p->reason,
@@ -627,7 +631,7 @@ static void on_retrying(void *g, struct outbox_message *m, struct out *out)
     struct page *p = page_of(m);
 
     if (!attempt_may_have_arrived(&m->attempt))
-        named_record_failure(g, p->incident, p->target, p->sent_wall_ms);
+        page_record_result(g, p, MESSAGE_FAILED);
     if (p->incident->facts.resolved)
         drop_page(g, p, "resolved", out);
     else if (incident_acked(p->incident) ||
@@ -738,15 +742,13 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     return now.mono_ms + (m->is_sending && has_replacement(g, p) ? DUTY_RECHECK_MS : 0);
 }
 
-static const struct notice *build(void *g, struct outbox_message *m, struct now now,
+static const struct notice *build(void *g, struct outbox_message *m, struct now now UNUSED,
                                   struct out *out UNUSED)
 {
     struct page *p = page_of(m);
     const struct notice *ret = page_notice(g, p, m->call.arena);
 
-    p->sent_wall_ms = now.wall_ms;
-    named_record_message(g, p->incident, p->target,
-                         ret->page->key.n > 0 ? ret->page->key : ret->page->dedup_key);
+    page_record_try(g, p, ret->page->key.n > 0 ? ret->page->key : ret->page->dedup_key);
     return ret;
 }
 
@@ -796,9 +798,10 @@ static const struct notice *build_digest(void *g, struct outbox_message *const *
                                              .integration = p->integration,
                                              .button_epoch = epoch};
 
-        p->sent_wall_ms = now.wall_ms;
-        (k < n ? named_record_message : named_record_reminder)(g, i, p->target,
-                                                               ret->page->incident);
+        if (k < n)
+            page_record_try(g, p, ret->page->incident);
+        else
+            named_record_reminder(g, i, p->target, ret->page->incident);
         if (digest_records_add(&i->digests, &record))
             incident_changed(g, i);
     }
@@ -845,9 +848,9 @@ static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out)
         /* The response may still arrive before the node stops. */
         if (outbox_is_in_flight(sent) && !node_context(g)->drain_expired)
             continue;
-        p->is_abandoned = true;
         facts_page_in_doubt(step_page);
-        sent_pages_add_own(g, p, out);
+        page_record_unconfirmed(g, p, out);
+        p->is_abandoned = true;
     }
     return TIME_NEVER;
 }

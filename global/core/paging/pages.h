@@ -44,8 +44,9 @@ struct page {
     /* The transaction that stores the claim, which the first attempt waits for. It is 0 until the
      * page is otherwise ready to be sent. */
     uint64_t txn;
-    int64_t sent_wall_ms; /* Identifies the Message fact of the last attempt. */
-    bool is_abandoned;    /* A shutdown has recorded that the page may have arrived. */
+    struct timeline_place sent; /* When the last attempt began. */
+    uint64_t message_clock;     /* The clock of that attempt's Message fact, or 0. */
+    bool is_abandoned;          /* A shutdown has recorded that the page may have arrived. */
     struct outbox_message outgoing;
     TAILQ_ENTRY(page) link;
 };

@@ -16,6 +16,7 @@
 #include "global/core/paging/duplicate_mark.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/overdue_responders.h"
+#include "global/core/paging/page_records.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/pauses.h"
@@ -489,6 +490,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
     }
     run_firings_review(g, i);
     pages_review(g, i, out);
+    page_records_review(g, i, out);
     followups_review(g, i, out);
     reconcile_schedule(g, i);
 }

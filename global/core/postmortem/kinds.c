@@ -12,6 +12,7 @@ static const struct event_type {
     {"opened", POSTMORTEM_OPENED, true},
     {"step", POSTMORTEM_STEP, false},
     {"paged", POSTMORTEM_PAGE, false},
+    {"page unconfirmed", POSTMORTEM_PAGE, false},
     {"page refused", POSTMORTEM_FAILURE, false},
     {"not delivered", POSTMORTEM_FAILURE, false},
     {"nobody", POSTMORTEM_FAILURE, false},

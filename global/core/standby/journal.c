@@ -180,17 +180,18 @@ static bool has_page(const struct standby_report *d, const char *id)
 }
 
 static void keep_pages(struct global *g, const struct stream *s, struct standby_report *d,
-                       struct json_object *o)
+                       struct json_object *o, bool unconfirmed)
 {
     struct json_object *list = NULL;
 
-    (void)!json_get_array(o, "pages", &list, NULL);
+    (void)!json_get_array(o, standby_page_list_name(unconfirmed), &list, NULL);
     JSON_EACH (list, it) {
         struct standby_reported_page p = {0};
 
         if (d->pages.n >= PAGES_MAX || !standby_sent_page_read(it.o, &p.page) ||
             strlen(p.page.id) != sizeof(p.page.id) - 1 || has_page(d, p.page.id))
             continue;
+        p.page.unconfirmed = unconfirmed;
         p.page.at_wall_ms = standby_clamp_time(p.page.at_wall_ms);
         (void)snprintf(p.edge, sizeof(p.edge), "%s", s->node);
         *VEC_PUSH(&d->pages) = p;
@@ -223,7 +224,8 @@ static void add_report(struct global *g, const struct stream *s,
     keep_ids(&d->refired, o, "refired");
     if (strcmp(report->r.ack.id, d->r.ack.id) == 0)
         keep_snoozes(d, o);
-    keep_pages(g, s, d, o);
+    keep_pages(g, s, d, o, false);
+    keep_pages(g, s, d, o, true);
     site->has_new_acks |= d->r.ack.id[0] != '\0';
 }
 

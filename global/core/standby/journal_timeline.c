@@ -75,7 +75,7 @@ static void add_page_entry(struct global *g, struct incident *i, const struct si
         g, i, out,
         &(struct timeline_event){
             .at_wall_ms = p->page.at_wall_ms,
-            .what = p->page.rejected ? STR("page refused") : STR("paged"),
+            .what = str_from(standby_sent_page_event(&p->page)),
             .who = str_from(p->page.receiver),
             .text = arena_fmt(
                 out_arena(out), PAGE_REMARK_STANDBY "%lu, by %s%s%s%s", p->page.step, p->edge,

@@ -223,6 +223,10 @@ static bool has_page(const struct incident *i, struct str key)
         if (str_eq_c(key, p->dedup_key))
             return true;
     }
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
+        if (m->awaited != NULL && str_eq_c(key, m->key))
+            return true;
+    }
     return false;
 }
 

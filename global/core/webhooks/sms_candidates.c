@@ -1,5 +1,6 @@
 #include "global/core/webhooks/sms_candidates.h"
 
+#include "common/base/text/search.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/registry.h"
@@ -100,6 +101,11 @@ struct str paged_as(const struct incident *i, const struct recipients *c)
         if (name.n == 0 && attempt_may_have_arrived(&page->outgoing.attempt))
             name = recipient_name(str_from(page->target), c);
     }
+    /* R12: another node may be waiting for that response. */
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
+        if (name.n == 0 && m->awaited != NULL)
+            name = recipient_name(str_from(m->recipient), c);
+    }
     return name;
 }
 
@@ -174,6 +180,11 @@ bool was_texted(const struct global *g, const struct incident *i, const struct r
             integration_reached_number(g, i, page->target, page->integration, c, a))
             return true;
     }
+    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
+        if (m->awaited != NULL &&
+            integration_reached_number(g, i, m->recipient, m->awaited->integration, c, a))
+            return true;
+    }
     return false;
 }
 
@@ -192,7 +203,8 @@ static struct last_texts last_texts_of(const struct global *g, const struct inci
     timeline_gather(g, i, a, &entries);
     VEC_EACH (&entries, const struct gathered_entry, e) {
         const struct receiver *r = target_receiver(node_config(g), e->event.who, NULL);
-        int64_t *last = str_eq_c(e->event.what, "paged") ? &ret.page_ms : &ret.notice_ms;
+        int64_t *last = STR_IS_ONE_OF(e->event.what, "paged", "page unconfirmed") ? &ret.page_ms
+                                                                                  : &ret.notice_ms;
 
         if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->event.what, "told")))
             continue;

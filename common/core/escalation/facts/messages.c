@@ -24,6 +24,7 @@ static int message_cmp(const struct message_fact *a, const struct message_fact *
 static void message_clear(struct message_fact *m)
 {
     free(m->recipient);
+    free(m->awaited);
     firing_set_clear(&m->firings);
 }
 
@@ -48,6 +49,27 @@ static size_t compact(struct message_facts *l)
     return dropped;
 }
 
+static void stop_awaiting(struct message_fact *m)
+{
+    free(m->awaited);
+    m->awaited = NULL;
+}
+
+static bool merge_result(struct message_fact *known, const struct message_fact *m)
+{
+    bool changed = RAISE(known->failed, m->failed);
+
+    if (known->awaited != NULL && m->awaited == NULL) {
+        stop_awaiting(known);
+        changed = true;
+    }
+    if (known->unconfirmed && !m->unconfirmed) {
+        known->unconfirmed = false;
+        changed = true;
+    }
+    return changed;
+}
+
 static bool add(struct message_facts *l, const struct message_fact *m)
 {
     size_t at = l->n;
@@ -59,23 +81,28 @@ static bool add(struct message_facts *l, const struct message_fact *m)
         bool changed = firing_set_merge(&known->firings, &m->firings);
 
         changed |= RAISE(known->gaps, m->gaps);
-        return RAISE(known->failed, m->failed) || changed;
+        return merge_result(known, m) || changed;
     }
     (void)VEC_PUSH(l);
     memmove(&l->v[at + 1], &l->v[at], (l->n - 1 - at) * sizeof(*m));
     l->v[at] = *m;
     l->v[at].recipient = xstrdup(m->recipient);
+    if (m->awaited != NULL) {
+        l->v[at].awaited = xmalloc(sizeof(*m->awaited));
+        *l->v[at].awaited = *m->awaited;
+    }
     l->v[at].firings = (struct firing_set){0};
     (void)firing_set_merge(&l->v[at].firings, &m->firings);
     return compact(l) <= at;
 }
 
-void message_facts_record(struct message_facts *l, const struct message_fact *m)
+uint64_t message_facts_record(struct message_facts *l, const struct message_fact *m)
 {
     struct message_fact newest = *m;
 
     newest.clock = l->n > 0 ? l->v[l->n - 1].clock + 1 : 1;
     (void)add(l, &newest);
+    return newest.clock;
 }
 
 /* The newest messages come first, so that the ones that compaction drops again are no change. */
@@ -88,9 +115,21 @@ bool message_facts_merge(struct message_facts *l, const struct message_facts *ot
     return changed;
 }
 
-void message_facts_fail(struct message_facts *l, const struct message_fact *m)
+void message_facts_finish(struct message_facts *l, const struct message_fact *m,
+                          enum message_result result)
 {
-    l->v[m - l->v].failed = true;
+    (void)merge_result(&l->v[m - l->v],
+                       &(struct message_fact){.failed = result == MESSAGE_FAILED,
+                                              .unconfirmed = result == MESSAGE_UNCONFIRMED});
+}
+
+bool message_facts_await_result(const struct message_facts *l)
+{
+    VEC_EACH (l, const struct message_fact, m) {
+        if (m->awaited != NULL)
+            return true;
+    }
+    return false;
 }
 
 void message_facts_extend(struct message_facts *l, const struct message_fact *m,
@@ -121,11 +160,18 @@ static const struct json_field details[] = {
     JSON_FIELD(struct message_fact, "omits_ms", firings.omits_wall_ms, .optional = true),
 };
 
+static const struct json_field awaited_fields[] = {
+    JSON_FIELD(struct awaited_result, "node", node),
+    JSON_FIELD(struct awaited_result, "integration", integration, .optional = true),
+    JSON_FIELD(struct awaited_result, "order_ms", order_ms),
+};
+
 static void write_message(struct json_writer *w, const struct message_fact *m, bool with_firings)
 {
     bool with_rows = with_firings && m->firings.rows.n > 0;
     bool is_first_run = m->owner == 0 && m->run == 0 && m->gaps == 0;
-    bool with_details = with_rows || !is_first_run || m->failed || m->firings.omits_wall_ms != 0;
+    bool with_details = with_rows || !is_first_run || m->failed || m->firings.omits_wall_ms != 0 ||
+                        m->awaited != NULL;
 
     json_open_array(w);
     json_add_str(w, str_from(m->recipient));
@@ -139,6 +185,8 @@ static void write_message(struct json_writer *w, const struct message_fact *m, b
     if (with_details) {
         json_open_object(w);
         JSON_PUT_FIELDS(w, details, m);
+        if (m->awaited != NULL)
+            JSON_PUT_FIELDS(w, awaited_fields, m->awaited);
         if (with_rows)
             stream_cursors_write(w, "rows", &m->firings.rows);
         json_close_object(w);
@@ -146,14 +194,26 @@ static void write_message(struct json_writer *w, const struct message_fact *m, b
     json_close_array(w);
 }
 
+static void write_list(struct json_writer *w, const struct message_facts *l, bool unconfirmed)
+{
+    const struct message_fact *previous = NULL;
+
+    VEC_EACH (l, const struct message_fact, m) {
+        if (m->unconfirmed != unconfirmed)
+            continue;
+        if (previous == NULL)
+            json_key_array(w, unconfirmed ? "unconfirmed" : "messages");
+        write_message(w, m, previous == NULL || !firing_set_eq(&m->firings, &previous->firings));
+        previous = m;
+    }
+    if (previous != NULL)
+        json_close_array(w);
+}
+
 void message_facts_write(struct json_writer *w, const struct message_facts *l)
 {
-    if (l->n == 0)
-        return;
-    json_key_array(w, "messages");
-    VEC_EACH (l, const struct message_fact, m)
-        write_message(w, m, m == l->v || !firing_set_eq(&m->firings, &m[-1].firings));
-    json_close_array(w);
+    write_list(w, l, false);
+    write_list(w, l, true);
 }
 
 static const struct json_view *element(const struct json_view *message, size_t n,
@@ -181,17 +241,23 @@ static bool read_message(const struct json_view *message, struct message_fact *m
     return key->text.n < sizeof(m->key) && m->clock > 0 && m->clock < INT64_MAX;
 }
 
-void message_facts_read(const struct json_view *o, struct message_facts *l)
+static bool read_awaited(const struct json_view *o, struct awaited_result *ret)
 {
-    const struct json_view *list = NULL;
+    if (o == NULL || JSON_GET_FIELDS(o, awaited_fields, ret, NULL) < 0)
+        return false;
+    ret->order_ms = standby_clamp_time(ret->order_ms);
+    return ret->node[0] != '\0';
+}
+
+static void read_list(const struct json_view *list, bool unconfirmed, struct message_facts *l)
+{
     struct firing_set firings = {0}; /* A message without episodes has those of the previous one. */
 
-    if (JSON_GET(o, NULL, INTO_ARRAY("messages", &list)) < 0)
-        return;
     JSON_VIEW_EACH (list, it) {
         const struct json_view *episodes = element(it, AT_EPISODES, JSON_OBJECT),
                                *rest = element(it, AT_DETAILS, JSON_OBJECT);
-        struct message_fact m = {.recipient = NULL};
+        struct message_fact m = {.unconfirmed = unconfirmed};
+        struct awaited_result awaited = {.integration = 0};
         bool is_valid = read_message(it, &m);
 
         if (!is_valid || episodes != NULL) {
@@ -202,8 +268,21 @@ void message_facts_read(const struct json_view *o, struct message_facts *l)
         }
         firings.omits_wall_ms = m.firings.omits_wall_ms;
         m.firings = firings;
+        if (unconfirmed && read_awaited(rest, &awaited))
+            m.awaited = &awaited;
         if (is_valid)
             (void)add(l, &m);
     }
     firing_set_clear(&firings);
+}
+
+void message_facts_read(const struct json_view *o, struct message_facts *l)
+{
+    const struct json_view *confirmed = NULL, *unconfirmed = NULL;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("messages", &confirmed),
+                 INTO_ARRAY("unconfirmed", &unconfirmed)) < 0)
+        return;
+    read_list(confirmed, false, l);
+    read_list(unconfirmed, true, l);
 }

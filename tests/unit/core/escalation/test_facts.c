@@ -48,7 +48,10 @@ static struct message_facts draw(struct rand *r)
                                  .sent_wall_ms = START,
                                  .gaps = (unsigned)rand_below(r, 2),
                                  .failed = rand_below(r, 4) == 0};
+        struct awaited_result awaited = {"g1", 1, START};
 
+        m.unconfirmed = !m.failed && rand_below(r, 2) == 0;
+        m.awaited = m.unconfirmed && rand_below(r, 2) == 0 ? &awaited : NULL;
         for (uint64_t k = rand_below(r, 3); k > 0; k--) {
             struct firing f =
                 rand_below(r, 2) ? firing("e1", k, k, k, START) : firing("e2", k, k, k, START - 3);

@@ -250,7 +250,7 @@ static void possibly_delivered_page_gets_a_resolved_followup(void **state)
     run(&w, 3 * MS_PER_S);
     w.sms_hangs = false;
     assert_followups(&w, STANDBY_REOPEN_MS + MS_PER_MIN, "sms@0:resolved ");
-    assert_string_equal(w.pages, "");
+    assert_string_equal(w.pages, "sms@0 "); /* R12: the request has continued until its response. */
     teardown(&w);
 }
 

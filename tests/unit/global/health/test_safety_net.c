@@ -95,6 +95,19 @@ static void the_root_team_is_paged_until_the_alert_is(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_page_without_a_result_has_reached_no_one(void **state UNUSED)
+{
+    struct world w;
+
+    (void)start(&w, ONE_PAGE);
+    run(&w, DUTY, 3);
+    fire(&w, 2);
+    advance_with_duty(&w, fra_e1, UUID_A, 80 * MS_PER_MIN);
+    assert_true(pages_to(&w, "http://pager/") > 1);
+    assert_int_equal(alarms(&w), 1);
+    world_clear(&w);
+}
+
 static void configured_waits_raise_no_alarm(void **state UNUSED)
 {
     static const struct {
@@ -245,6 +258,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_root_team_is_paged_until_the_alert_is),
+        cmocka_unit_test(a_page_without_a_result_has_reached_no_one),
         cmocka_unit_test(configured_waits_raise_no_alarm),
         cmocka_unit_test(the_spacing_of_new_alerts_raises_no_alarm),
         cmocka_unit_test(the_spacing_excuses_only_an_alert_with_gaps),

@@ -230,6 +230,7 @@ static void a_reconnected_node_fetches_all_missed_mirrors(void **state)
     p->partitioned = false;
     pair_run(p, 2 * CLUSTER_ANNOUNCE_MS);
     assert_int_equal(mirrors_of_incidents(p, 1), MANY);
+    pair_run(p, 100); /* The node is still paging, so the latest records are in transit. */
     assert_int_equal(cluster_of(p, 1)->nodes[0].upto, mirrors_sent_ver(global_of_world(&p->v[0])));
     pair_free(p);
 }

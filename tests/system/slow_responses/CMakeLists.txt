@@ -1,0 +1,2 @@
+tocsin_pytest(standby_page_records)
+tocsin_pytest(global_page_records)
