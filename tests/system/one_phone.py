@@ -83,11 +83,6 @@ class OnePhone(Cluster):
     def text(self, number: int) -> phones.Page:
         return wait_for(f"text {number}", PATIENCE_S, lambda: self.phones.pages("ann", "sms")[number - 1:])[0]
 
-    def wait_until_recorded(self, messages: int, log_text: str = " msg=paged ") -> None:
-        """Waits until g1 has the responses of both integrations to this many messages. A message's time is that of the response."""
-        wait_for("the receivers' responses", PATIENCE_S,
-                 lambda: Path(self.path("g1.log")).read_text(encoding="utf-8").count(log_text) >= 2 * messages)
-
     def wait_for_incident(self, node: str, service: str = "db", **fields: Any) -> None:
         def has_fields() -> bool:
             incidents = phones.ask(f"{self.url(node)}/api/v1/incidents")[1]["incidents"]

@@ -154,8 +154,9 @@ def play(run: Run) -> str:
     run.acknowledge(c.global_url(first), "BackupOld")
 
     c.cut(SITE)
+    run.fire("RaidDegraded", "storage")
+    run.fire("FanFailed", "storage")
     for title in ("RaidDegraded", "FanFailed"):
-        run.fire(title, "storage")
         run.acknowledge(run.pages(title)[0]["body"]["tocsin"]["url"].split("/act/")[0], title)
     run.resolve("FanFailed", first, reconnect=True)
     return first

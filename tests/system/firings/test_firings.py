@@ -31,15 +31,10 @@ def test_an_answer_during_a_gap_of_a_flapping_alert_counts(c: OnePhone, node: st
     hand_paging_to(c, node)
     c.fire("a")
     c.page(1)
-    c.text(1)
     c.fire("a", firing=False)
     wait_for("the resolved notification", PATIENCE_S, lambda: c.pages("resolved"))
-    if node == "g1":
-        c.wait_until_recorded(1, 'msg="follow-up notification sent"')
     c.fire("a")
     page, text = c.page(2), c.text(2)
-    if node == "g1":
-        c.wait_until_recorded(2)
     c.fire("a", firing=False)
     c.wait_for_incident(node, state="resolved")
     if answer == "link":

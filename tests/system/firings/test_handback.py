@@ -56,16 +56,13 @@ def test_a_standby_link_acknowledges_after_the_reconnect(c: Team) -> None:
     c.wait_for_incident("g1", state="acknowledged", acked_by="ann")
 
 
-def test_explain_shows_standby_events_at_their_real_times(c: Team, tmp_path) -> None:
+def test_explain_shows_standby_events_at_their_real_times(c: Team) -> None:
     c.environment["TZ"] = "UTC"
     c.launch()
     c.cut(SITE)
     c.wait_for_standby()
     fired_at = time.time()
     c.fire("a")
-    # An acknowledgement cancels a page whose response is still in transit, and the history then has no such page.
-    wait_for("the edge to record the page", PATIENCE_S,
-             lambda: any('msg="page sent"' in log.read_text() for log in tmp_path.glob(f"{SITE}-*.log")))
     assert c.acknowledge(c.page(1), EDGE) == 200
     received_at = c.receiver.pages()[0]["at"]
     c.fire("c", service="clock")

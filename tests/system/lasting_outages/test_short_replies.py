@@ -23,8 +23,8 @@ def wait_for_entry(c, page, kind):
 
 def test_a_reply_after_the_resolved_text_of_an_answered_incident(c):
     c.fire("a", service="web")
-    c.wait_until_recorded(1)
     assert c.acknowledge(c.page(1), "g1") in {200, 202}
+    c.text(1)
     c.fire("b")
     text = c.text(2)
     c.fire("a", service="web", firing=False)
@@ -36,7 +36,7 @@ def test_a_reply_after_the_resolved_text_of_an_answered_incident(c):
 
 def test_a_reply_while_an_old_incident_is_silenced(c):
     c.fire("a", service="web")
-    c.wait_until_recorded(1)
+    c.text(1)
     c.silence("a")
     for name in list(c.processes):
         c.kill(name, signal.SIGTERM)

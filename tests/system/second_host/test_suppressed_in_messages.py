@@ -17,7 +17,7 @@ def make_site(tmp_path: Path) -> Iterator[Site]:
 
 
 @BOTH_TIERS
-def test_messages_name_the_failed_host_and_count_the_hosts_in_maintenance(c: Site, on_standby: bool, tmp_path) -> None:
+def test_messages_name_the_failed_host_and_count_the_hosts_in_maintenance(c: Site, on_standby: bool) -> None:
     c.begin(on_standby)
     c.post(*(f"planned{n}" for n in range(12)), host="maintenance")
     c.post("failed")
@@ -29,9 +29,6 @@ def test_messages_name_the_failed_host_and_count_the_hosts_in_maintenance(c: Sit
         assert "12 other alerts are firing but suppressed." in text
     assert [alert.get("suppressed") for alert in c.page(1)["alerts"]] == [None] + [True] * 12
 
-    if on_standby:  # An edge records a page's alerts when the receiver has responded.
-        wait_for("the edge to record all four pages", PATIENCE_S,
-                 lambda: sum(log.read_text().count('msg="page sent"') for log in tmp_path.glob("*.log")) >= 4)
     c.post("failed", seconds=0)
     assert [alert["labels"]["instance"] for alert in c.resolved()["alerts"]] == ["failed"]
     assert c.resolved()["tocsin"]["suppressed_alerts"] == 12
