@@ -1880,6 +1880,7 @@ components:
         step: {type: integer, description: The most recent step counted from 0. The value is -1 before the first step.}
         deferred: {type: boolean, description: True if the incident is waiting for support hours.}
         wait_step: {type: boolean, description: True if the latest escalation step is a `wait` step.}
+        group_wait_until: {type: string, format: date-time, description: "While the first page waits for `group_wait`, the end of that wait."}
         created_by: {type: string, description: The user who created a manual incident.}
         resolved_at: *time
         snoozed_by: *text

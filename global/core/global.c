@@ -617,6 +617,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->followups = global_followups_new();
     m->escalation_counts = xcalloc(1, sizeof(*m->escalation_counts));
     m->reconciler = reconciler_new();
+    m->group_waits = group_waits_new();
     m->split_watch = split_watch_new();
     m->shift_watch = shift_watch_new();
     m->unreachable_sites = unreachable_sites_new();
@@ -702,6 +703,7 @@ static void free_modules(struct global *g)
     free(node_modules(g)->unreachable_sites);
     shift_watch_free(g);
     free(node_modules(g)->split_watch);
+    free(node_modules(g)->group_waits);
     free(node_modules(g)->reconciler);
     free(node_modules(g)->escalation_counts);
     free(node_modules(g)->followups);

@@ -266,6 +266,9 @@ static struct global_config *parse_global(const struct sim *s)
     config_report_init(&report, STR("global.yml"));
     if (global_config_parse(str_from(s->global_yml), MATCHER_FALLBACK, &c, &report) < 0)
         fail(&report);
+    /* The deadlines of the checkers and scenarios assume no wait, unless their file sets one. */
+    if (!c->has_group_wait)
+        c->group_wait_ms = 0;
     if (global_config_set_secret(c, STR("0123456789abcdef0123456789abcdef"), &err) < 0)
         abort();
     config_report_clear(&report);

@@ -276,13 +276,14 @@ static void get_incident(const struct explain_context *s, const struct firing *f
         s, arena_fmt(s->arena, "/api/v1/incidents/" STR_FMT, STR_ARG(f->incident)).p, ret);
 }
 
-/* The history does not record the kind of a step, so this reads the incident's current state. */
-static bool is_at_wait_step(const struct explain_context *s, const struct firing *f)
+/* The history does not record why an incident waits, so this reads the incident's current state. */
+static bool incident_has_field(const struct explain_context *s, const struct firing *f,
+                               const char *name)
 {
     struct cli_response response CLEARED_RESPONSE = {0};
 
     get_incident(s, f, &response);
-    return json_object_object_get_ex(response.json, "wait_step", NULL);
+    return json_object_object_get_ex(response.json, name, NULL);
 }
 
 /* Returns the name of a global node whose history is missing, or "". Only the node that sent a page
@@ -332,10 +333,14 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
         explain_mute(s, f, muted, b, hint);
     } else if (firing_last(f, "page_refused") != NULL) {
         add_failure(firing_last(f, "page_refused"), b);
-    } else if (firing_last(f, "step") != NULL && is_at_wait_step(s, f)) {
+    } else if (firing_last(f, "step") != NULL && incident_has_field(s, f, "wait_step")) {
         buf_add_fmt(b, "The %s the wait step of its escalation policy, which began at %s.",
                     f->resolved_ms != 0 ? "alert resolved during" : "incident is in",
                     history_line_time(firing_last(f, "step")).p);
+    } else if (s->now && f->resolved_ms == 0 && vacant_site.n == 0 &&
+               incident_has_field(s, f, "group_wait_until")) {
+        buf_add_str(b, STR("The first page waits for group_wait in global.yml, so that it includes "
+                           "the other sites that see the same failure."));
     } else if (find_unavailable_node(s).n > 0) {
         buf_add_str(b, STR("Run \"tocsinctl incidents show\" to see the state of the escalation."));
     } else if (firing_last(f, "step") != NULL) {
@@ -345,7 +350,8 @@ static void add_reason(const struct explain_context *s, const struct firing *f,
                     "errors in the log of the global node.",
                     history_line_time(firing_last(f, "step")).p);
     } else if (f->resolved_ms != 0) {
-        buf_add_str(b, STR("The alert resolved before the first escalation step was due."));
+        buf_add_str(b, STR("The alert resolved before the first escalation step was due. That step "
+                           "waits for group_wait in global.yml."));
     } else if (vacant_site.n > 0) {
         buf_add_fmt(b, "No global node has paging duty for " STR_FMT " yet.", STR_ARG(vacant_site));
     } else {

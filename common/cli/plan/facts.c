@@ -484,6 +484,7 @@ static void describe_profiles(struct builder *b, const struct profiles_config *c
 static void describe_settings(struct builder *b, const struct global_config *c)
 {
     begin_subject(b, FACT_SETTING, STR_EMPTY);
+    show_duration(b, "group_wait", c->group_wait_ms);
     show_duration(b, "reopen_window", c->reopen_window_ms);
     show_duration(b, "silent_after", c->silent_after_ms);
     show_duration(b, "retention", c->retention_ms);

@@ -164,6 +164,9 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     json_put_str(w, "urgency", str_from(notice_urgency_name(incident_is_low_urgency(g, i))));
     json_put_flag(w, "deferred", due != TIME_NEVER && incident_is_deferred(g, i));
     json_put_flag(w, "wait_step", incident_is_at_wait_step(i));
+    if (!i->facts.resolved && group_wait_is_running(g, i))
+        JSON_PUT(w, KV_TIME("group_wait_until", node_now(g).wall_ms + group_wait_until_mono(g, i) -
+                                                    node_now(g).mono_ms));
     json_key_array(w, "affected_sites");
     for (size_t n = 0; n < i->sites.n; n++)
         json_add_str(w, str_from(i->sites.v[n]));

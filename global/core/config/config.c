@@ -135,6 +135,12 @@ static const struct config_field fields[] = {
         "rule applies only while its source incident is acknowledged, or is still escalating after "
         "it reached a person. The maximum is 1,000 rules, including those of all teams.",
         .type = "list", .section = &inhibit_section, .parse = inhibit_rules_parse),
+    KEY_AT(group_wait, group_wait_ms, DURATION,
+           "How long the first page of an incident waits, so that it includes the other sites that "
+           "see the same failure. With several sites, use Prometheus's evaluation interval plus 5 "
+           "seconds. Requests, manual incidents, alarms, senders that post once and standby do not "
+           "wait.",
+           .fallback = "2s", .max = GROUP_WAIT_MAX_MS),
     KEY_AT(reopen_window, reopen_window_ms, DURATION,
            "How long a resolved incident can be reopened if an alert fires again. After this time, "
            "the alert opens a new incident. An acknowledgement that outlasts a brief gap ends "
@@ -290,6 +296,7 @@ static void load(struct global_loader *l, const struct yaml_node *root)
     am_global_load(&l->base, NULL, &l->c->global);
     config_load(&l->base, root, &global_section, l->c);
     global_loader_note_origins(l, root);
+    l->c->has_group_wait = yaml_find(root, "group_wait") != NULL;
     if (editing_is_on(&l->c->editing) && l->c->access == NULL)
         config_error(&l->base, yaml_find(root, "editing")->line,
                      "editing requires an \"access\" section, because roles determine who can edit "

@@ -150,6 +150,8 @@ struct global_inhibit_rule {
     int line;
 };
 
+#define GROUP_WAIT_MAX_MS (2 * MS_PER_MIN)
+
 struct global_config {
     uint64_t hash; /* Hash of the file's contents. */
     /* See config_content_hash. In a combination, it covers only global.yml. In the part of a team
@@ -223,6 +225,8 @@ struct global_config {
     struct history_config history;
     struct shift_notices_config shift_notices;
     struct profiles_config profiles;
+    int64_t group_wait_ms;          /* Defaults to 2s. */
+    bool has_group_wait;            /* The file sets group_wait. */
     int64_t reopen_window_ms;       /* Defaults to 5m. */
     int64_t retention_ms;           /* Defaults to 720h. */
     int64_t silent_after_ms;        /* Defaults to 90s. */

@@ -206,7 +206,8 @@ void missed_alerts_note(struct global *g, const struct report *report, struct ou
     struct missed *x;
     bool may_have_waited =
         row_is_expired_event(&report->s) && !report->silenced && !report_is_left_out(report);
-    bool had_outage = could_not_page(report) && duration_ms(report) >= FIRST_PAGE_MS;
+    bool had_outage = could_not_page(report) &&
+                      duration_ms(report) >= group_wait_of_episode_ms(g, report) + FIRST_PAGE_MS;
 
     if (!(had_outage || may_have_waited) || was_reported_by_peer(report))
         return;

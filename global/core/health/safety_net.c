@@ -199,8 +199,10 @@ static int64_t allowed_ms(const struct global *g, const struct incident *i)
     const struct policy *p = i->team->policy;
     /* Each step of the team may pass without reaching anyone, before the root team is paged. */
     int64_t steps = (int64_t)(p->steps_n * (p->repeat + 1));
-    int64_t ms = SAFETY_NET_GRACE_MS + (p->steps[0].wait ? p->steps[0].delay_ms : 0) +
-                 steps * (UNREACHED_STEP_MS + t->first_rule_ms) + t->first_rule_ms;
+    int64_t ms =
+        SAFETY_NET_GRACE_MS +
+        max_i64(node_config(g)->group_wait_ms, p->steps[0].wait ? p->steps[0].delay_ms : 0) +
+        steps * (UNREACHED_STEP_MS + t->first_rule_ms) + t->first_rule_ms;
 
     if (!has_accepted_page(i) && i->facts.shared.acks.n == 0)
         return ms;

@@ -42,6 +42,7 @@
 #include "global/core/incident/archive.h"
 #include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/gaps.h"
+#include "global/core/incident/group_wait.h"
 #include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/standing.h"
 #include "global/core/incident/timeline.h"
@@ -141,6 +142,9 @@ struct incident {
     /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
     const struct site *ended_site;
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
+
+    /* ---- incident/group_wait.c ---- */
+    struct group_wait group_wait;
 
     /* ---- firings/ends.c and firings/named_firings.c ---- */
     int64_t refired_mono_ms;       /* `ends.at_wall_ms` on this node's monotonic clock. */

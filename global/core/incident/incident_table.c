@@ -150,6 +150,7 @@ void incident_unlink(struct global *g, struct incident *i)
     struct dedup *d = dedup_get(g, str_from(i->dedup_key));
 
     node_events(g)->on_incident_unlink(g, i);
+    group_wait_forget(g, i);
     d->incidents_n--;
     d->idle_mono_ms = node_now(g).mono_ms;
     if (d->last == i)

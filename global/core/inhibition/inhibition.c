@@ -23,13 +23,14 @@ struct inhibition_entry {
     enum source_state state;
     int64_t active_mono_ms; /* When `state` was last SOURCE_ACTIVE, or 0. */
     struct heap_node recheck;
-    bool queued;
-    TAILQ_ENTRY(inhibition_entry) link;
+    bool queued, is_waiting_source;
+    TAILQ_ENTRY(inhibition_entry) link, waiting_link;
 };
 
 struct inhibitions {
     struct rule_index *index; /* NULL if the configuration has no rules. */
     TAILQ_HEAD(, inhibition_entry) queue;
+    TAILQ_HEAD(, inhibition_entry) waiting_sources; /* Their first pages wait for group_wait. */
     struct heap rechecks;
     size_t inhibited_n;
     /* When the rules stop applying if the nodes' configurations still differ, or TIME_NEVER. */
@@ -42,6 +43,7 @@ struct inhibitions *inhibitions_new(void)
     struct inhibitions *t = xcalloc(1, sizeof(*t));
 
     TAILQ_INIT(&t->queue);
+    TAILQ_INIT(&t->waiting_sources);
     heap_init(&t->rechecks);
     t->suspend_mono_ms = TIME_NEVER;
     return t;
@@ -68,8 +70,18 @@ static void enqueue(struct index_entry *index, void *inhibitions)
     e->queued = true;
 }
 
+static void set_waiting_source(struct inhibitions *t, struct inhibition_entry *e, bool is_waiting)
+{
+    if (is_waiting && !e->is_waiting_source)
+        TAILQ_INSERT_TAIL(&t->waiting_sources, e, waiting_link);
+    else if (!is_waiting && e->is_waiting_source)
+        TAILQ_REMOVE(&t->waiting_sources, e, waiting_link);
+    e->is_waiting_source = is_waiting;
+}
+
 static void free_entry(struct inhibitions *t, struct inhibition_entry *e)
 {
+    set_waiting_source(t, e, false);
     rule_index_remove(t->index, &e->index);
     heap_remove(&t->rechecks, &e->recheck);
     if (e->queued)
@@ -243,6 +255,7 @@ static void update_entry(struct global *g, struct inhibitions *t, struct inhibit
     else
         rule_index_update(g, t->index, &e->index, !i->facts.resolved && may_be_inhibited(g, i));
     is_source = e->index.sources.n > 0;
+    set_waiting_source(t, e, is_source && group_wait_is_running(g, i));
     e->state = !is_source || t->suspended ? SOURCE_NONE
                : outlasts_resolve(g, i)   ? SOURCE_ACTIVE
                                           : source_state_of(g, i);
@@ -281,6 +294,19 @@ static void update_sources(struct global *g, struct inhibitions *t)
     TAILQ_FOREACH (e, &t->queue, link)
         update_shadow(t, e);
     rule_index_take_changes(t->index, enqueue, t);
+}
+
+/* M2: a source inhibits only once it has paged, so its wait ends when one of its targets fires. */
+static void end_source_waits(struct global *g, struct inhibitions *t)
+{
+    struct inhibition_entry *e, *next;
+
+    TAILQ_FOREACH_SAFE (e, &t->waiting_sources, waiting_link, next) {
+        if (!rule_index_has_target(&e->index))
+            continue;
+        set_waiting_source(t, e, false);
+        group_wait_end(g, e->index.incident);
+    }
 }
 
 /* ---- targets ---- */
@@ -335,6 +361,8 @@ void inhibitions_run(struct global *g, struct out *out)
         check_agreement(g, t, out);
         update_sources(g, t);
     }
+    if (!TAILQ_EMPTY(&t->queue))
+        end_source_waits(g, t);
     while ((e = TAILQ_FIRST(&t->queue)) != NULL) {
         TAILQ_REMOVE(&t->queue, e, link);
         e->queued = false;

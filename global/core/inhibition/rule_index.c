@@ -466,3 +466,16 @@ void rule_index_free(struct rule_index *ix)
     free(ix->rules);
     free(ix);
 }
+
+bool rule_index_has_target(const struct index_entry *e)
+{
+    VEC_EACH (&e->sources, struct source_link *const, s) {
+        const struct target_link *t;
+
+        TAILQ_FOREACH (t, &(*s)->slot->targets, link) {
+            if (t->entry != e)
+                return true;
+        }
+    }
+    return false;
+}

@@ -91,3 +91,4 @@ struct index_match rule_index_source_of(struct rule_index *ix, const struct inci
                                         struct labels l);
 /* Appends one target for each alert that has the entry as a source. */
 void rule_index_targets(const struct index_entry *e, struct index_matches *ret);
+bool rule_index_has_target(const struct index_entry *e);

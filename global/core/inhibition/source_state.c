@@ -106,5 +106,7 @@ enum source_state source_state_of(const struct global *g, const struct incident 
 
     uninhibited.inhibition =
         (struct incident_inhibition){.acked_mono_ms = i->inhibition.acked_mono_ms};
+    /* The wait ends as soon as a target fires, so the first page counts as under way. */
+    uninhibited.group_wait.began_wall_ms = 0;
     return state_of(g, &uninhibited);
 }

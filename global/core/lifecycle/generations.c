@@ -122,6 +122,7 @@ void generation_reuse(struct global *g, struct incident *i)
     i->flapping = false;
     i->activity.n = 0;
     facts_forget_gaps(&i->facts);
+    group_wait_forget(g, i);
     i->opened_wall_ms = node_now(g).wall_ms;
     incident_move_last(g, i);
 }

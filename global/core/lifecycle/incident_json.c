@@ -32,6 +32,7 @@ static const struct json_field row_only_fields[] = {
     FIELD("past", history_only, .optional = true),
     FIELD("was_source", inhibition.was_source, .optional = true),
     FIELD("flapping", flapping, .optional = true),
+    FIELD("group_wait_from_ms", group_wait.began_wall_ms, .optional = true),
     FIELD("paused_at_ms", paused_wall_ms, .optional = true),
     FIELD("suppressed_moved", standings.moved, .optional = true),
     FIELD("rule", rule_name),

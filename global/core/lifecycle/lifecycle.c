@@ -728,8 +728,10 @@ void incident_on_report(struct global *g, struct report *report, enum report_cha
         return;
     if (incident_has_ack(report->incident))
         review_coverage(g, report, out);
-    if (report->holds_open)
+    if (report->holds_open) {
+        group_wait_note_report(g, report->incident, report);
         named_note_report(g, report->incident, report);
+    }
     incident_alerts_changed(g, report->incident);
     review_end(g, report, change, out);
     if (has_stopped)

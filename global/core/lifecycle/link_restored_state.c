@@ -147,6 +147,7 @@ void incident_start(struct global *g, struct out *out)
         restore_activity(g, i);
         older_restore_step(g, i);
         restore_unnamed_wait(g, i);
+        group_wait_restore(g, i);
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {

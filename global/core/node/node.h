@@ -100,6 +100,7 @@ struct node_modules {
     struct global_followups *followups;
     struct escalation_counts *escalation_counts;
     struct reconciler *reconciler;
+    struct group_waits *group_waits;
     struct split_watch *split_watch;
     struct shift_watch *shift_watch;
     struct unreachable_sites *unreachable_sites;

@@ -188,6 +188,7 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
     in->firings.relapse = i->relapse;
     in->firings.steady = i->steady;
     in->firings.inhibited_until_ms = incident_outranks(i) ? 0 : i->inhibition.wait_until_mono_ms;
+    in->firings.group_wait_ends_ms = group_wait_until_mono(g, i);
     in->urgency.hours_begin_ms = urgency_restart_mono(g, i, false);
     in->urgency.finished_hours_begin_ms = urgency_restart_mono(g, i, true);
     in->sites.are_unreachable =

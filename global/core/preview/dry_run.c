@@ -252,6 +252,8 @@ struct dry_run *dry_run_new(const struct dry_run_options *options)
 
     d->options = *options;
     copy_config(&d->config, global_config_ref(options->config));
+    if (options->skips_group_wait)
+        d->config.group_wait_ms = 0;
     d->arena = arena_new(KIB(64));
     d->now = (struct now){.mono_ms = MONO_ORIGIN_MS, .wall_ms = options->start_wall_ms};
     d->engine =

@@ -61,6 +61,7 @@ struct dry_run_options {
     struct global_config *config; /* The dry run holds its own reference. */
     struct template_zones zones;
     int64_t start_wall_ms;
+    bool skips_group_wait;
     /* Copied by dry_run_new. The overrides must be in the order in which they apply. */
     struct override_list overrides;
     const struct silence *const *silences;

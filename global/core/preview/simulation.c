@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/mute/silence.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/incident/urgency.h"
@@ -159,6 +160,9 @@ struct simulation *simulation_new(const struct simulation_request *r,
     result->overrides_n = options.overrides.n;
     copy_silences(s, &options);
     options.start_wall_ms = r->wall_ms;
+    /* Scenario files compare exact times, and those written for earlier releases must still pass.
+     */
+    options.skips_group_wait = !options.config->has_group_wait;
     options.on_page = on_page;
     options.on_decision = on_decision;
     options.arg = s;

@@ -163,7 +163,7 @@ def test_wake_ups_follow_each_time_zone(backtest):
 
 
 def test_an_unrepaired_host_hides_no_quick_recoveries(backtest):
-    report = backtest([firing(0, 9 * HOUR), firing(0, 121, alertname="Slow"), *(firing(n * HOUR, n * HOUR + 90, "db2") for n in (2, 4))])
+    report = backtest([firing(0, 9 * HOUR), firing(0, 123, alertname="Slow"), *(firing(n * HOUR, n * HOUR + 90, "db2") for n in (2, 4))])
     assert rows(report, "noisiest", "alertname", "pages", "recovered_pages") == [("DiskFull", 3, 2), ("Slow", 1, 0)]
 
 
@@ -214,7 +214,7 @@ def test_a_wide_inhibition_is_named_and_stays_within_its_site(backtest, equal, h
     report = backtest([firing(0, HOUR, "web1", "NodeDown", site="a"), firing(60, 900, site="a"), firing(60, 2 * HOUR, "db2", site="a"),
                        firing(100, 900, "db3", site="b")],
                       alertmanager=f"{ROUTE}inhibit_rules: [{json.dumps(INHIBITION | {'equal': equal})}]")
-    assert [(at, hosts) for at, _, hosts in pages(report)] == [(0, "web1"), (100, "db3"), (HOUR + 60, "db2")]
+    assert [(at, hosts) for at, _, hosts in pages(report)] == [(2, "web1"), (102, "db3"), (HOUR + 60, "db2")]
     for (finding,) in (report["unpaged"], report["late"]):
         assert "Inhibited by NodeDown through the rule on line 3" in finding["cause"]
         assert hint in finding["cause"]

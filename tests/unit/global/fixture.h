@@ -93,6 +93,9 @@ static inline struct global_config *world_config(const struct world *w)
     config_report_init(&report, STR("global.yml"));
     if (global_config_parse(str_from(w->config_text), MATCHER_FALLBACK, &c, &report) < 0)
         fail_msg("the configuration of the test has mistakes");
+    /* Only the tests that set group_wait are about it. */
+    if (!c->has_group_wait)
+        c->group_wait_ms = 0;
     config_report_clear(&report);
     assert_int_equal(global_config_set_secret(c, str_from(w->secret), &err), 0);
     return c;

@@ -80,6 +80,11 @@ static struct next_step follow_escalation(const struct decide_input *in,
     return next;
 }
 
+static bool is_leading_wait(const struct decide_input *in, const struct position *at)
+{
+    return in->policies[0].waits && at->phase == 0 && at->step == 0 && !at->to_acker;
+}
+
 struct decision decide(const struct decide_input *in)
 {
     struct run_state run = run_state_of(in, restarting_user(in->facts));
@@ -91,6 +96,9 @@ struct decision decide(const struct decide_input *in)
     d.next = follow_escalation(in, &run.request, d.next);
     if (in->firings.inhibited_until_ms != 0)
         d.next.due_mono_ms = max_i64(d.next.due_mono_ms, in->firings.inhibited_until_ms);
+    /* M2: a leading `wait` step runs at the same time as group_wait. */
+    if (in->firings.group_wait_ends_ms != 0 && !is_leading_wait(in, &d.next.at))
+        d.next.due_mono_ms = max_i64(d.next.due_mono_ms, in->firings.group_wait_ends_ms);
     if (in->sites.are_unreachable)
         limit_at_unreachable_sites(in, &run.request, &d);
     d.wake_ms = min_i64(d.next.due_mono_ms, min_i64(d.answers_expire_ms, d.answers_outlived_ms));

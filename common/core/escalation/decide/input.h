@@ -129,6 +129,7 @@ struct decide_firings {
     int64_t gap_ended_ms;       /* The end of the last gap at its site. */
     int64_t reopened_ms;        /* When that end became known. */
     int64_t inhibited_until_ms; /* A source may still inhibit the next step until then, or 0. */
+    int64_t group_wait_ends_ms; /* The first page waits for further firings until then, or 0. */
     struct only_unnamed only_unnamed;
     struct relapse relapse;
     struct steady_firing steady;

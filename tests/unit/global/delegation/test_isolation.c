@@ -178,9 +178,11 @@ static void observe(struct world *w, size_t changed, struct outcome *ret)
     assert_non_null(c);
     config_report_clear(&report);
     *ret = (struct outcome){.is_rejected = false};
+    /* M2: any rule's target ends the group_wait of its source, whichever team owns that source. */
     run = dry_run_new(&(struct dry_run_options){.new_engine = global_new,
                                                 .config = c,
                                                 .start_wall_ms = START_MS,
+                                                .skips_group_wait = true,
                                                 .on_page = on_page,
                                                 .arg = ret});
     for (size_t n = 0; n < ALERTS; n++) {

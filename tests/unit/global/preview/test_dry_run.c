@@ -48,6 +48,7 @@ static void start(struct run *r, struct override_list overrides)
     config_report_clear(&report);
     r->d = dry_run_new(&(struct dry_run_options){.new_engine = global_new,
                                                  .config = c,
+                                                 .skips_group_wait = true,
                                                  .start_wall_ms = START_MS,
                                                  .overrides = overrides,
                                                  .on_page = on_page,

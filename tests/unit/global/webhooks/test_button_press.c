@@ -400,9 +400,9 @@ static void an_id_repeated_in_a_team_file_affects_only_that_team(void **state UN
     struct world w;
 
     start_paged(&w, CONFIG);
-    memory_files_set(
-        &disk, STR("global.yml"),
-        STR(TELEGRAM "- {name: db, owns: [alertname=A2], delegate: db/team.yml}\n" BUTTONS));
+    memory_files_set(&disk, STR("global.yml"),
+                     STR(TELEGRAM "- {name: db, owns: [alertname=A2], delegate: db/team.yml}\n"
+                                  "group_wait: 0s\n" BUTTONS));
     memory_files_set(
         &disk, STR("db/team.yml"),
         STR("team: db\nescalation_policy: own\n"
