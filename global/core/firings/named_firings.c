@@ -46,18 +46,6 @@ static bool is_in_effect(const struct incident *i, const struct message_fact *m)
 
 /* ---- recording messages ---- */
 
-/* The first page of a run can consist of several messages. */
-static int64_t open_until_mono(const struct global *g, const struct incident *i)
-{
-    VEC_EACH (&i->facts.messages, const struct message_fact, m) {
-        if (is_in_effect(i, m) && m->run == i->facts.shared.at.run)
-            return m->open_until_mono_ms;
-    }
-    /* M3: a page about new alerts has already waited for the rest of their batch. That wait is a
-     * multiple of the usual evaluation intervals, so the next batch often arrives just after it. */
-    return node_now(g).mono_ms + (i->facts.shared.at.follows_answer ? 0 : FIRST_PAGE_OPEN_MS);
-}
-
 /* A reassignment and its new holder are replicated separately, so the assignee may be paged before
  * the holder has changed on this node. */
 static uint64_t known_owner_count(const struct incident *i)
@@ -81,8 +69,7 @@ uint64_t named_record_message(const struct global *g, struct incident *i, const 
                                 .gaps = i->facts.shared.ends.gaps,
                                 .firings.omits_wall_ms = page_omits_wall_ms(g, i),
                                 .unconfirmed = awaited != NULL,
-                                .awaited = unconst(awaited),
-                                .open_until_mono_ms = open_until_mono(g, i)};
+                                .awaited = unconst(awaited)};
 
     if (!list_firing(i, &fact.firings)) {
         fact.firings.listed.n = 0;
@@ -230,22 +217,6 @@ bool named_awaits_page(const struct global *g, const struct incident *i,
 
 void named_note_report(struct global *g, struct incident *i, struct report *report)
 {
-    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
-        struct firing_set late = {0};
-
-        if (node_now(g).mono_ms >= message->open_until_mono_ms ||
-            report_episode_is_in_set(report, &message->firings))
-            continue;
-        late.omits_wall_ms = page_omits_wall_ms(g, i);
-        if (late.omits_wall_ms != 0 && report_is_left_out(report))
-            continue;
-        if (message->firings.rows.n > 0 || message->firings.listed.n == LISTED_EPISODES_MAX)
-            stream_cursors_add(&late.rows, str_from(report->stream->uuid), &report->stream->at);
-        else
-            (void)list_report(&late, report);
-        message_facts_extend(&i->facts.messages, message, &late);
-        firing_set_clear(&late);
-    }
     if (!named_awaits_page(g, i, report))
         return;
     if (report->firing.unnamed_mono_ms == 0)

@@ -4,9 +4,6 @@
 
 #include "global/core/incident/incident.h"
 
-/* M3: the first page of a run also stands for the firings that arrive within this time. */
-#define FIRST_PAGE_OPEN_MS MS_PER_S
-
 /* Records a message that is sent now, and that lists or counts all firing alerts. Returns its
  * clock. `awaited` is NULL if the message's result will not be recorded. */
 uint64_t named_record_message(const struct global *g, struct incident *i, const char *recipient,

@@ -1,8 +1,10 @@
 #include "global/core/firings/older_releases.h"
 
 #include "common/base/vec.h"
-#include "global/core/firings/named_firings.h"
 #include "global/core/sites/reported_alerts.h"
+
+/* A stored step of release 0.1.0 also stands for the firings that began within this time. */
+#define FIRST_RELEASE_STEP_MS MS_PER_S
 
 /* ---- writing for older releases ---- */
 
@@ -67,22 +69,22 @@ bool older_ack_covers(const struct global *g, const struct ack *a, const struct 
 }
 
 void older_message_firings(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
-                           struct firing_set *ret)
+                           int64_t rounded_up_ms, struct firing_set *ret)
 {
-    int64_t until_ms = past_wall_to_mono(g, sent_wall_ms) + FIRST_PAGE_OPEN_MS;
+    int64_t until_ms = past_wall_to_mono(g, sent_wall_ms - rounded_up_ms);
     const struct report *report;
 
     if (i->standings.has_left_out)
-        ret->omits_wall_ms = sent_wall_ms + FIRST_PAGE_OPEN_MS;
+        ret->omits_wall_ms = sent_wall_ms - rounded_up_ms;
     if (i->facts.shared.step_wall_ms <= sent_wall_ms)
         stream_cursors_add_all(&ret->rows, &i->facts.shared.notified_known);
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         struct firing f = report_firing(report);
 
-        if (report->firing.began_mono_ms >= until_ms || !firing_set_rows_apply(ret, &f))
+        if (report->firing.began_mono_ms > until_ms || !firing_set_rows_apply(ret, &f))
             continue;
         stream_cursors_add_row(&ret->rows, str_from(f.stream), f.first.epoch, f.first.episode);
-        if (report->firing.episode.from_mono_ms < until_ms)
+        if (report->firing.episode.from_mono_ms <= until_ms)
             (void)firing_set_add(ret, &f);
     }
 }
@@ -95,7 +97,7 @@ void older_restore_step(const struct global *g, struct incident *i)
 
     if (!is_from_first_release || i->facts.resolved || shared->at.step < 0)
         return;
-    older_message_firings(g, i, shared->step_wall_ms, &paged);
+    older_message_firings(g, i, shared->step_wall_ms + FIRST_RELEASE_STEP_MS, 0, &paged);
     facts_add_known_rows(&i->facts, &paged.rows);
     firing_set_clear(&paged);
 }

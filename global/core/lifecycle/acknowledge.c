@@ -91,7 +91,7 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     else if (late)
         (void)firing_set_merge(&a->firings, &stepped);
     else if (scope.sent_wall_ms != 0)
-        older_message_firings(g, i, scope.sent_wall_ms, &a->firings);
+        older_message_firings(g, i, scope.sent_wall_ms, scope.rounded_up_ms, &a->firings);
     else if (scope.viewed.n == 0)
         named_add_known(g, i, &a->firings);
     viewed_add(g, i, scope.viewed, &a->firings);

@@ -133,9 +133,11 @@ static struct answer_scope scope_of_fact(const struct incident *i, const struct 
     return ret;
 }
 
-static struct answer_scope scope_of_time(const struct incident *i, int64_t sent_wall_ms)
+static struct answer_scope scope_of_time(const struct incident *i, int64_t earliest_wall_ms,
+                                         int64_t precision_ms)
 {
-    struct answer_scope ret = {.sent_wall_ms = sent_wall_ms};
+    int64_t sent_wall_ms = earliest_wall_ms + precision_ms;
+    struct answer_scope ret = {.sent_wall_ms = sent_wall_ms, .rounded_up_ms = precision_ms};
 
     if (older_gaps_before(&i->facts, sent_wall_ms) < i->facts.shared.ends.notified)
         ret.outdated = FIRED_AGAIN;
@@ -155,7 +157,7 @@ struct answer_scope answer_scope(const struct global *g, const struct incident *
     if (ref.sent_wall_ms != 0) {
         m = quoted_message(i, ref);
         return m != NULL ? scope_of_fact(i, m)
-                         : scope_of_time(i, ref.sent_wall_ms + (ref.in_seconds ? MS_PER_S : 0));
+                         : scope_of_time(i, ref.sent_wall_ms, ref.in_seconds ? MS_PER_S : 0);
     }
     if (!facts_have_paged(&i->facts, ref.user))
         ref.user = STR_EMPTY;
@@ -165,6 +167,6 @@ struct answer_scope answer_scope(const struct global *g, const struct incident *
     m = latest_message(g, i, ref);
     unrecorded_ms = ref.key.n == 0 ? unrecorded_page_wall_ms(g, i, ref) : 0;
     if (unrecorded_ms > (m != NULL ? m->sent_wall_ms : 0))
-        return scope_of_time(i, unrecorded_ms);
+        return scope_of_time(i, unrecorded_ms, 0);
     return m != NULL ? scope_of_fact(i, m) : (struct answer_scope){.outdated = NULL};
 }

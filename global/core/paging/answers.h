@@ -18,6 +18,7 @@ struct answer_scope {
     /* Why the answer does not apply, such as "was reassigned", or NULL if it applies. */
     const char *outdated;
     int64_t sent_wall_ms;
+    int64_t rounded_up_ms; /* The message may have left this much before `sent_wall_ms`. */
     /* NULL if only the message's time is known. Valid until the incident's messages change. */
     const struct message_fact *message;
     struct str viewed; /* The token of the view from which the user answered, or "". */

@@ -132,12 +132,6 @@ bool message_facts_await_result(const struct message_facts *l)
     return false;
 }
 
-void message_facts_extend(struct message_facts *l, const struct message_fact *m,
-                          const struct firing_set *firings)
-{
-    (void)firing_set_merge(&l->v[m - l->v].firings, firings);
-}
-
 void message_facts_clear(struct message_facts *l)
 {
     VEC_EACH (l, struct message_fact, m)

@@ -36,9 +36,6 @@ struct message_fact {
     /* No response has shown whether the message has arrived. Only the global tier sets this. */
     bool unconfirmed;
     struct awaited_result *awaited; /* NULL unless the sender still waits for that response. */
-
-    /* Until when the sending node adds further firings, or 0. It is not stored or replicated. */
-    int64_t open_until_mono_ms;
 };
 
 struct message_facts {
@@ -51,11 +48,9 @@ enum message_result { MESSAGE_ACCEPTED, MESSAGE_FAILED, MESSAGE_UNCONFIRMED };
 uint64_t message_facts_record(struct message_facts *l, const struct message_fact *m);
 /* Returns whether `l` has changed. */
 bool message_facts_merge(struct message_facts *l, const struct message_facts *other);
-/* Record the outcome of `m`, which is in the list, and further firings that it stands for. */
+/* Records the outcome of `m`, which is in the list. */
 void message_facts_finish(struct message_facts *l, const struct message_fact *m,
                           enum message_result result);
-void message_facts_extend(struct message_facts *l, const struct message_fact *m,
-                          const struct firing_set *firings);
 bool message_facts_await_result(const struct message_facts *l);
 void message_facts_clear(struct message_facts *l);
 

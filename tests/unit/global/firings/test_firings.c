@@ -119,7 +119,7 @@ static int teardown(void **state UNUSED)
 static void an_alert_is_new_after_the_window_even_across_a_restart(void **state UNUSED)
 {
     fire(2);
-    acknowledge(0);
+    (void)incident_request(&w, newest(&w), "ack", "");
     resolve(2, false);
     run(WINDOW_MS - MS_PER_S);
     fire(2);
@@ -174,15 +174,12 @@ static void a_page_does_not_name_an_alert_in_a_gap(void **state UNUSED)
     assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
 }
 
-static void the_first_page_stands_for_a_large_burst(void **state UNUSED)
+static void the_first_page_does_not_stand_for_the_rest_of_a_burst(void **state UNUSED)
 {
-    run(MS_PER_S - 1);
-    for (uint64_t fp = 2; fp < ALERTS_MAX - 1; fp++)
+    for (uint64_t fp = 2; fp < ALERTS_MAX; fp++)
         fire(fp);
-    run(1);
-    fire(ALERTS_MAX - 1);
     acknowledge(0);
-    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, 1);
+    assert_int_equal(newest(&w)->facts.shared.new_alerts.n, ALERTS_MAX - 2);
 }
 
 static void an_answer_during_a_gap_counts(void **state UNUSED)
@@ -390,7 +387,7 @@ int main(void)
         TEST(a_gap_in_doubt_does_not_contradict_another_edge),
         TEST(a_link_covers_only_the_firings_of_its_own_page),
         TEST(a_page_does_not_name_an_alert_in_a_gap),
-        TEST(the_first_page_stands_for_a_large_burst),
+        TEST(the_first_page_does_not_stand_for_the_rest_of_a_burst),
         TEST(an_answer_during_a_gap_counts),
         TEST(an_answer_after_a_short_gap_lasts),
         TEST(the_page_of_an_ended_firing_cannot_be_answered),
