@@ -221,6 +221,11 @@ static void add_access(struct buf *b, const struct plan *p)
                 quoted(p, p->user));
 }
 
+static bool has_several_real_sites(const struct plan *p)
+{
+    return !p->local && strcmp(p->edges[0].site, p->edges[p->edges_n - 1].site) != 0;
+}
+
 void init_global_yml(struct buf *b, const struct plan *p)
 {
     buf_add_str(b, STR("# Configuration of the global tier, which decides who is paged for each "
@@ -240,6 +245,12 @@ void init_global_yml(struct buf *b, const struct plan *p)
                            "while that node is\n"
                            "# down, set this to a DNS name or load balancer for all global nodes:\n"
                            "# web_url: https://tocsin.example.org:9193\n"));
+    if (has_several_real_sites(p))
+        buf_add_str(
+            b, STR("\n"
+                   "# The first page waits this long for other sites to report the same failure.\n"
+                   "# Use Prometheus's evaluation interval plus 5 seconds.\n"
+                   "group_wait: 35s\n"));
     buf_add_fmt(b,
                 "\n"
                 "# Receivers deliver the pages. They use the same syntax as in Alertmanager.\n"
