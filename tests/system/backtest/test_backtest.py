@@ -15,6 +15,7 @@ TOCSINCTL = os.environ["TOCSINCTL"]
 START = datetime.datetime(2026, 1, 5, tzinfo=datetime.UTC)  # A Monday.
 HOUR = 3600
 GLOBAL = yaml.safe_load("""
+group_wait: 0s
 receivers:
   - {name: push, webhook_configs: [{url: "http://127.0.0.1:9/SECRET", http_config: {authorization: {credentials_file: missing}}}]}
 users:
@@ -89,7 +90,7 @@ def rows(report, section, *keys):
 
 def test_defaults_page_a_placeholder_for_critical_alerts(backtest):
     report = backtest([firing(0, HOUR), firing(0, HOUR, "db2", severity="warning"), firing(0, 299, "db3", severity="warning")])
-    assert pages(report) == [(0, "on-call", "db1")]
+    assert pages(report) == [(2, "on-call", "db1")]
     assert rows(report, "unpaged", "severity", "kind", "firings") == [("warning", "not_forwarded", 1)]
     assert report["root_only"] == []
 
@@ -98,6 +99,14 @@ def test_an_answer_covers_only_its_own_message(backtest):
     report = backtest([firing(0, HOUR), firing(60, HOUR, "db2")], config={})
     assert pages(report) == [(0, "alice", "db1"), (150, "alice", "db1 db2")]
     assert report["late"] == report["unpaged"] == []
+
+
+@pytest.mark.parametrize(("wait", "expected"), [("0s", [(0, "alice", "db1"), (150, "alice", "db1 db2 db3")]),
+                                                ("2s", [(2, "alice", "db1 db2"), (152, "alice", "db1 db2 db3")]),
+                                                ("35s", [(35, "alice", "db1 db2 db3")])])
+def test_the_first_page_names_the_sites_that_fire_during_group_wait(backtest, wait, expected):
+    firings = [firing(0, HOUR, site="ams1"), firing(0, HOUR, "db2", site="fra1"), firing(30, HOUR, "db3", site="lon1")]
+    assert pages(backtest(firings, config={"group_wait": wait})) == expected
 
 
 def test_unanswered_pages_escalate_and_delay_other_hosts(backtest):
@@ -110,7 +119,7 @@ def test_unanswered_pages_escalate_and_delay_other_hosts(backtest):
 
 def test_an_alert_with_truncated_labels_is_recognized_in_its_page(backtest):
     report = backtest([firing(0, HOUR, query="q" * 40_000, error="e" * 40_000)])
-    assert (pages(report), report["unpaged"]) == ([(0, "on-call", "db1")], [])
+    assert (pages(report), report["unpaged"]) == ([(2, "on-call", "db1")], [])
 
 
 @pytest.mark.parametrize(("start", "user"), [("09:00", "bob"), ("10:00", "alice")])
@@ -139,7 +148,7 @@ def test_the_rows_of_a_digest_share_a_page_number(run):
 def test_the_federation_file_in_the_guide_selects_another_severity(backtest):
     guide = (Path(__file__).parents[3] / "docs/operate/backtest.md").read_text()
     federation = guide.partition("# federation.yml\n")[2].partition("```")[0]
-    assert pages(backtest([firing(0, HOUR, severity="page")], federation=federation)) == [(0, "on-call", "db1")]
+    assert pages(backtest([firing(0, HOUR, severity="page")], federation=federation)) == [(2, "on-call", "db1")]
 
 
 def test_a_page_to_a_shared_receiver_is_answered(backtest):
@@ -185,7 +194,7 @@ def test_a_typo_in_a_route_is_named(backtest, matcher):
         - {{matchers: [severity=critical], receiver: pager}}"""
     report = backtest([firing(0, HOUR, team="storage"), firing(0, HOUR, "db2"), firing(0, HOUR, severity="info")],
                       alertmanager=routes, federation=FEDERATION)
-    assert pages(report) == [(0, "on-call", "db2")]
+    assert pages(report) == [(2, "on-call", "db2")]
     typo, other = report["unpaged"]
     assert f'line 7 of the Alertmanager file requires {matcher}, but the alert has severity="critical"' in typo["cause"]
     assert typo["examples"][0]["site"] == "fra1"
