@@ -387,7 +387,7 @@ class Stack:
             wait_for(f"{pod.name} to be ready", PATIENCE_S, lambda pod=pod: pod.ask(f"http://{pod.address}:9093/-/ready")[0] == 200)
 
     def call(self, pod, path, body=None, token=None, **more):
-        headers = {"Authorization": "Bearer " + (self.folder / f"{token}.token").read_text().strip()} if token else {}
+        headers = {"Authorization": "Bearer " + (self.folder / f"{token}.token").read_bytes().decode()} if token else {}
         with self.net.inside():
             return request(f"http://{pod.address}:9093{path}", body, timeout=60, headers=headers, **more)
 

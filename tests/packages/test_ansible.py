@@ -111,7 +111,7 @@ def test_a_second_run_changes_nothing_and_prints_no_secret(hosts):
     before = processes(hosts), files(hosts)
     output = run(hosts, f"{ROLLOUT} -vvv --diff >/srv/output; tail -n 9 /srv/output")
     assert changed_hosts(output) == set() and (processes(hosts), files(hosts)) == before
-    secrets = run(hosts, "cd secrets; cat password cluster.key rollout.token; sed -n 2p pki/global.g1.key; "
+    secrets = run(hosts, "cd secrets; cat password cluster.key rollout.token; echo; sed -n 2p pki/global.g1.key; "
                          "grep -o '$2y[^\"]*' ../config/people.yml; cut -c 1-200 ../.rollout/next/bundles/g1.example.org").split()
     output = hosts.control.read("/srv/output")
     assert len(secrets) == 6 and not [secret for secret in secrets if secret in output]

@@ -121,14 +121,15 @@ static void set_yaml(struct new_token *t, const struct cli_args *args, struct ar
     t->yaml = buf_take(&b, a);
 }
 
-/* Never replaces a file, because it may hold the only copy of a token that is in use. */
+/* Never replaces a file, because it may hold the only copy of a token that is in use. The file has
+ * no line break, because the readers of a Kubernetes Secret would send it as part of the token. */
 static int save_secret(const char *path, struct str secret, struct err *err)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), rc = 0;
 
     if (fd < 0)
         return err_set(err, -errno, "cannot create %s: %s", path, strerror(errno));
-    if (dprintf(fd, "%s\n", secret.p) < 0 || fsync(fd) < 0) {
+    if (dprintf(fd, "%s", secret.p) < 0 || fsync(fd) < 0) {
         rc = err_set(err, -errno, "cannot write %s: %s", path, strerror(errno));
         (void)unlink(path);
     }

@@ -1,5 +1,6 @@
 """tocsinctl login, logout, whoami and token create, and the notes of check-config about the access section."""
 
+import hashlib
 import http.server
 import json
 import os
@@ -111,6 +112,7 @@ def test_created_tokens_work(world, ctl, tmp_path):
     deploy = json.loads(ctl("token", "create", "null", "--role=responder", "--team=storage", "-o", "json"))
     text = ctl("token", "create", "job", "--purpose=heartbeats", "--heartbeat=backup", "--heartbeat=export", "--output-file=job")
     assert "tocsin_t_" not in text and "expires: never" in text and (tmp_path / "job").stat().st_mode & 0o777 == 0o600
+    assert f"sha256:{hashlib.sha256((tmp_path / 'job').read_bytes()).hexdigest()}" in text  # A Kubernetes Secret keeps every byte.
     for entry in deploy["yaml"], text[text.index("access:"):]:
         world.config["access"]["tokens"] += yaml.load(entry, yaml.BaseLoader)["access"]["tokens"]
     assert world.reload("g1")[0].status == 200
