@@ -10,6 +10,7 @@
 #include <event2/event.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,6 +20,10 @@
 #define INPUT_BYTES_MAX KIB(64)
 #define LINGER_MS (2 * MS_PER_S)
 #define LINGER_BYTES_MAX MIB(64)
+/* A timer that runs this late shows that the process was stalled. */
+#define STALL_MS 100
+/* The limit keeps a client from holding its connection by sending a byte at each deadline. */
+#define DEADLINE_RENEWALS_MAX 2
 
 static const unsigned conn_next[CONN_STATES] = {
     [CONN_HANDSHAKE] = BIT(CONN_IDLE) | BIT(CONN_DEAD),
@@ -87,6 +92,7 @@ void conn_enter(struct conn *c, enum conn_state state)
     if (c->source != NULL && between_requests(c))
         TAILQ_REMOVE(&c->source->idle, c, idle_link);
     c->state = state;
+    c->renewals = 0;
     TAILQ_INSERT_TAIL(&c->server->conns[state], c, link);
     if (c->source != NULL && between_requests(c))
         TAILQ_INSERT_TAIL(&c->source->idle, c, idle_link);
@@ -439,11 +445,35 @@ static void on_event(struct bufferevent *bev UNUSED, short what, void *arg)
     }
 }
 
+bool conn_has_unread_input(const struct conn *c)
+{
+    int n = 0;
+
+    return ioctl(c->fd, FIONREAD, &n) == 0 && n > 0;
+}
+
+/* Returns whether the server may have caused the timeout. After a stall, the loop can run a timer
+ * before it reads a request that arrived in time, or before the client can continue a handshake. */
+static bool is_server_behind(const struct conn *c)
+{
+    bool is_reading = c->state <= CONN_BODY;
+
+    return (is_reading && conn_has_unread_input(c)) ||
+           now_ms(c) - c->deadline.node.at_ms >= STALL_MS;
+}
+
 static void on_deadline(void *arg)
 {
     struct conn *c = arg;
     struct http_server_stats *stats = &c->server->stats;
 
+    if (c->renewals < DEADLINE_RENEWALS_MAX && is_server_behind(c)) {
+        c->renewals++;
+        /* In CONN_REPLY, the deadline is for reading the queued part. */
+        loop_timer_set(&c->deadline,
+                       state_deadline(c, c->state == CONN_REPLY ? CONN_DRAIN : c->state));
+        return;
+    }
     switch (c->state) {
     case CONN_HANDSHAKE:
         stats->timeouts_handshake++;

@@ -60,6 +60,7 @@ struct conn {
     bool tls, unix_socket;
     enum conn_state state;
     struct loop_timer deadline;
+    unsigned renewals; /* How often the deadline of the current state has started again. */
     int64_t accepted_ms, age_ms;
     uint64_t requests;
     struct http_reader reader;
@@ -131,6 +132,7 @@ void conn_enter(struct conn *c, enum conn_state state);
 /* Closes the connection, and calls on_close if a request was being answered. */
 void conn_close(struct conn *c);
 void conn_process(struct conn *c);
+bool conn_has_unread_input(const struct conn *c);
 void conn_request_release(struct conn *c);
 void conn_recheck(struct conn *c); /* Closes c if its client certificate is no longer valid. */
 

@@ -193,6 +193,8 @@ static bool make_room(struct http_server *s)
     if (s->stats.connections_open < s->o.connections_max)
         return true;
     oldest = TAILQ_FIRST(&s->conns[CONN_IDLE]);
+    while (oldest != NULL && conn_has_unread_input(oldest))
+        oldest = TAILQ_NEXT(oldest, link);
     if (oldest != NULL && oldest->requests > 0) {
         conn_close(oldest);
         return true;
@@ -209,6 +211,8 @@ static bool make_room_for_address(struct http_server *s, struct http_address *a)
     if (a == NULL || a->connections <= s->o.connections_ip_max)
         return true;
     oldest = TAILQ_FIRST(&a->idle);
+    while (oldest != NULL && conn_has_unread_input(oldest))
+        oldest = TAILQ_NEXT(oldest, idle_link);
     if (oldest != NULL) {
         conn_close(oldest);
         return true;
@@ -399,11 +403,17 @@ static void on_stop_deadline(void *arg)
 
 void http_server_stop(struct http_server *s, int64_t deadline_mono_ms, loop_fn done, void *arg)
 {
+    struct conn *c, *next;
+
     s->stopping = true;
     s->on_stopped = done;
     s->on_stopped_arg = arg;
     listeners_close(s);
-    conns_close(s, CONN_HANDSHAKE, CONN_IDLE);
+    conns_close(s, CONN_HANDSHAKE, CONN_HANDSHAKE);
+    TAILQ_FOREACH_SAFE (c, &s->conns[CONN_IDLE], link, next) {
+        if (!conn_has_unread_input(c))
+            conn_close(c);
+    }
     loop_timer_init(&s->stop_at, s->loop, on_stop_deadline, s);
     loop_timer_set(&s->stop_at, deadline_mono_ms);
     deferred_post(s);

@@ -11,6 +11,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -548,6 +549,49 @@ static void slow_headers_and_bodies_hit_absolute_deadlines(void **state)
     assert_int_equal(f->requests, 1);
 }
 
+/* Lets time pass without running the loop. */
+static void stall(struct fixture *f, int64_t ms)
+{
+    int64_t until_ms = loop_enter(f->loop).mono_ms + ms;
+
+    while (loop_enter(f->loop).mono_ms <= until_ms)
+        (void)poll(NULL, 0, 1);
+}
+
+static void a_stalled_server_answers_a_request_that_arrived_in_time(void **state)
+{
+    struct fixture *f = *state;
+    struct loop_timer earlier;
+    int fd;
+
+    start(f, &(struct http_server_options){.head_ms = 100}, (struct http_listener_options){0});
+    fd = connect_client(f);
+    WAIT_UNTIL(f, stats(f)->connections_accepted == 1);
+    /* This timer is due before the request arrives, so the loop runs all timers first. */
+    loop_timer_init(&earlier, f->loop, on_tick, f);
+    loop_timer_set(&earlier, loop_now(f->loop).mono_ms);
+    stall(f, 5);
+    send_text(f, fd, GET("/x"));
+    stall(f, 100);
+    expect(f, fd, OK_BEGIN, "from=127.0.0.1");
+}
+
+static void a_client_that_waited_for_a_stalled_server_can_continue(void **state)
+{
+    struct fixture *f = *state;
+    int fd;
+
+    start(f, &(struct http_server_options){.body_ms = 100}, (struct http_listener_options){0});
+    fd = connect_client(f);
+    send_text(f, fd,
+              "POST /x HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n");
+    expect(f, fd, "HTTP/1.1 100 ", "\r\n\r\n");
+    stall(f, 200);
+    step_loop(f);
+    send_text(f, fd, "b");
+    expect(f, fd, OK_BEGIN, "from=127.0.0.1");
+}
+
 static void client_that_does_not_read_is_disconnected(void **state)
 {
     struct fixture *f = *state;
@@ -671,6 +715,25 @@ static void total_connections_are_limited(void **state)
     expect(f, b, "", NULL);
     assert_int_equal(stats(f)->refused_total_cap, 1);
     assert_int_equal(stats(f)->connections_open, 2);
+}
+
+static void an_unread_request_survives_the_connection_limit_and_a_shutdown(void **state)
+{
+    struct fixture *f = *state;
+    int fd;
+
+    start(f, &(struct http_server_options){.connections_max = 1},
+          (struct http_listener_options){0});
+    fd = connect_client(f);
+    send_text(f, fd, GET("/x"));
+    expect(f, fd, OK_BEGIN, "from=127.0.0.1");
+    step_loop(f); /* The next events are now reported in the order of their arrival. */
+    (void)connect_client(f);
+    send_text(f, fd, GET("/x"));
+    expect(f, fd, OK_BEGIN, "from=127.0.0.1");
+    send_text(f, fd, GET("/x"));
+    http_server_stop(f->server, TIME_NEVER, on_tick, f);
+    expect(f, fd, OK_BEGIN, NULL);
 }
 
 /* Finds a non-loopback IPv4 address of this machine. The test needs one because loopback
@@ -877,12 +940,15 @@ int main(void)
         TEST(half_closed_client_still_gets_its_response),
         TEST(abort_closes_the_connection_without_calling_on_close),
         TEST(slow_headers_and_bodies_hit_absolute_deadlines),
+        TEST(a_stalled_server_answers_a_request_that_arrived_in_time),
+        TEST(a_client_that_waited_for_a_stalled_server_can_continue),
         TEST(client_that_does_not_read_is_disconnected),
         TEST(timeouts_do_not_apply_while_the_handler_is_working),
         TEST(old_connection_closes_only_after_a_response),
         TEST(timeouts_do_not_apply_between_response_chunks),
         TEST(bad_framing_closes_the_connection),
         TEST(total_connections_are_limited),
+        TEST(an_unread_request_survives_the_connection_limit_and_a_shutdown),
         TEST(connections_per_address_are_limited),
         TEST(running_out_of_descriptors_pauses_accepting),
         TEST(shutdown_lets_active_requests_finish),
