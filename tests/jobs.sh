@@ -2,7 +2,7 @@
 
 started=$(date +%s)
 times=$PWD/build/times
-declare -A job_pids
+declare -A job_pids is_filler
 
 # phase NAME COMMAND…: Runs a command, and records its start, its duration and its CPU time.
 phase() {
@@ -19,15 +19,35 @@ start_job() {
     job_pids[$1]=$!
 }
 
-# idle COMMAND…: Runs the command of a job at idle priority, so that it delays no test.
-idle() {
-    { renice -n 19 $$; chrt --idle --pid 0 $$; echo 19 >/proc/self/autogroup; } >/dev/null 2>&1
+# set_niceness VALUE PID: Sets the priority of a job's session, and of its processes for kernels that don't schedule by session.
+set_niceness() {
+    local _
+    # shellcheck disable=SC2046 # One argument for each process.
+    renice "$1" -p $(pgrep --session "$2") || true # Only root can raise a process's priority.
+    for _ in 1 2 3 4 5; do                         # Other users can change one session every 100 ms.
+        if [ ! -e "/proc/$2/autogroup" ] || echo "$1" >"/proc/$2/autogroup"; then break; fi
+        sleep 0.1
+    done
+} >/dev/null 2>&1
+
+at_low_priority() {
+    set_niceness 10 $$
     "$@"
+}
+
+# start_filler NAME COMMAND…: Starts a job that fills the time in which the tests wait. It has a tenth of the normal weight until it is
+# awaited. At idle priority, other programs on the machine would starve it.
+start_filler() {
+    start_job "$1" at_low_priority "${@:2}"
+    is_filler[$1]=1
 }
 
 # await_jobs NAME…: Waits for the jobs and prints their output, without the tests that passed. Fails if any job failed.
 await_jobs() {
     local name status=0
+    for name in "$@"; do
+        [ -z "${is_filler[$name]-}" ] || set_niceness "$(nice)" "${job_pids[$name]}"
+    done
     for name in "$@"; do
         tail -n +1 --follow --sleep-interval=0.2 --pid="${job_pids[$name]}" "$times/$name.log" |
             grep --text --line-buffered -vE '^ +Start +[0-9]+: |Test +#[0-9]+: .* Passed +[0-9.]+ sec$' || true
@@ -49,4 +69,4 @@ rm -rf "$times"
 mkdir -p "$times"
 trap stop_jobs EXIT
 export started times
-export -f phase idle
+export -f phase set_niceness at_low_priority

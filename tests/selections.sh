@@ -10,7 +10,7 @@ named() {
     echo "${ret#|}"
 }
 
-# These tests use no real clock, so they can run at idle priority while the others wait for timers. The timelines are sim_oracle_*.
+# These tests use no real clock, so they can run while the others wait for timers. The timelines are sim_oracle_*.
 PURE_UNIT=$(named unit 'base_.*' 'core_.*' 'edge_.*' 'global_[^i].*' 'global_i[^o].*')
 OTHER_UNIT=$(named unit 'io_.*' 'global_io_.*' 'daemon_.*' 'cli_.*')
 QUICK_SIM="^scenario_|$(named sim 'oracle_.*' 'cuts_[0-9]+' verdicts)"
@@ -37,7 +37,7 @@ BUSY=$(named system incident list frame web_teams schedule_views audit_and_repor
     backtest_html storm_views traps)
 BUSY+="|$(named compat config_conformance amtool chart cron schedules)|^docs_"
 
-# Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only idle work may run beside this test.
+# Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only low-priority work may run beside this test.
 ALONE=$(named compat rolling)
 # The long forms of these tests check deadlines, or assume that a node catches up in time.
 ALONE_IF_LONG="$ALONE|$(named compat cluster)|$(named system digests digests_scale mesh_netns restores)"
