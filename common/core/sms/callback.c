@@ -4,6 +4,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_arena_tree.h"
 #include "common/core/integrations/phone_number.h"
+#include "common/core/integrations/services/sms_length.h"
 #include "common/core/sms/reply_cleanup.h"
 
 /* The content type is ignored, because many gateways cannot set it. */
@@ -55,6 +56,30 @@ bool sms_fields_have_secret(const struct sms_fields *f, const struct sms_gateway
     return is_secret(field(f, gw->fields.secret), secret) || is_secret(f->bearer, secret);
 }
 
+/* A report that repeats the number and the sent text looks like a reply, and a response to it would
+ * cause the next report. Other copies get at most one response, because its own copy matches. */
+static bool is_own_text(struct str text)
+{
+    static const char *const marks[] = {SMS_INSTRUCTION, SMS_SHORT_INSTRUCTION, SMS_OMISSION,
+                                        SMS_CODE_LIST, SMS_NOT_ACKNOWLEDGED};
+
+    for (size_t n = 0; n < ARRAY_SIZE(marks); n++) {
+        if (str_contains(text, str_from(marks[n])))
+            return true;
+    }
+    return false;
+}
+
+static struct sms_callback read_reply(struct str from, struct str text, struct arena *a)
+{
+    struct sms_callback ret = {SMS_CALLBACK_REPLY, phone_number_digits(from, a),
+                               sms_reply_parse_coded(text, a)};
+
+    if (ret.reply.verb == SMS_VERB_UNCLEAR && is_own_text(text))
+        ret.kind = SMS_CALLBACK_OTHER_STATUS;
+    return ret;
+}
+
 struct sms_callback sms_callback_read(const struct sms_fields *f, const struct sms_gateway *gw,
                                       struct arena *a)
 {
@@ -65,9 +90,6 @@ struct sms_callback sms_callback_read(const struct sms_fields *f, const struct s
                                .reply = sms_reply_parse_coded(str_sub(id, 0, separator), a)};
 
     text = sms_join_code(text, gw->code_prefix, a);
-    /* A report that repeats the sent text must never acknowledge its page. */
-    if (status.n == 0 && ret.reply.digits.n == 0)
-        text = sms_remove_pasted_page(text, gw->code_prefix, a);
     /* Some gateways give replies a status too, and some repeat the sent text in their reports. */
     if (str_is_among(status, gw->delivered.v, gw->delivered.n))
         ret.kind = SMS_CALLBACK_DELIVERED;
@@ -76,7 +98,6 @@ struct sms_callback sms_callback_read(const struct sms_fields *f, const struct s
     else if (status.n > 0 && (text.n == 0 || ret.reply.digits.n > 0))
         ret.kind = SMS_CALLBACK_OTHER_STATUS;
     else if (from.n > 0)
-        ret = (struct sms_callback){SMS_CALLBACK_REPLY, phone_number_digits(from, a),
-                                    sms_reply_parse_coded(text, a)};
+        ret = read_reply(from, text, a);
     return ret;
 }

@@ -6,6 +6,9 @@
 #include "common/core/sms/reply.h"
 
 #define SMS_CALLBACK_BYTES_MAX KIB(16)
+/* The beginnings of the responses to an unclear reply. */
+#define SMS_CODE_LIST "Reply with a code:"
+#define SMS_NOT_ACKNOWLEDGED "Nothing was acknowledged"
 
 struct sms_fields {
     struct http_params query, form;
@@ -19,7 +22,7 @@ struct sms_callback {
         SMS_CALLBACK_REPLY,
         SMS_CALLBACK_DELIVERED,
         SMS_CALLBACK_UNDELIVERED,
-        SMS_CALLBACK_OTHER_STATUS
+        SMS_CALLBACK_OTHER_STATUS /* Also a copy of a text that tocsin has sent. */
     } kind;
     struct str number;            /* From phone_number_digits. */
     struct sms_coded_reply reply; /* A report has only the code. */

@@ -182,7 +182,7 @@ static enum sms_result offer_open_codes(const struct sms_request *q,
     const void *last_object = NULL;
     size_t n = 0;
 
-    buf_add_str(&text, STR("Reply with a code:"));
+    buf_add_str(&text, STR(SMS_CODE_LIST));
     for (size_t k = q->messages.n; k-- > 0;) {
         const struct sms_message *m = &q->messages.v[k];
         struct str title = m->object != last_object ? m->kind->open_title(q, m) : STR_EMPTY;
@@ -218,13 +218,13 @@ static enum sms_result reject_code(const struct sms_request *q, struct sms_limit
     sms_limit_add_guess(limit, q->callback.reply.digits);
     if (!sms_limit_is_reached(limit))
         return with_response(q, SMS_WRONG_CODE,
-                             STR("Nothing was acknowledged because this code is wrong or has "
-                                 "expired. Reply 1 for the open codes."));
+                             STR(SMS_NOT_ACKNOWLEDGED " because this code is wrong or has "
+                                                      "expired. Reply 1 for the open codes."));
     OUT_LOG(q->out, LOG_WARN, COMPONENT, "ignoring a phone's replies after too many wrong codes",
             KV("recipient", q->phones.v[0].name));
     return with_response(q, SMS_WRONG_CODE,
-                         STR("Nothing was acknowledged. After too many wrong codes, your replies "
-                             "are ignored for up to 10 minutes."));
+                         STR(SMS_NOT_ACKNOWLEDGED ". After too many wrong codes, your replies "
+                                                  "are ignored for up to 10 minutes."));
 }
 
 static enum sms_result apply_reply(const struct sms_request *q, struct sms_limit *limit)
@@ -237,8 +237,8 @@ static enum sms_result apply_reply(const struct sms_request *q, struct sms_limit
         return offer_open_codes(q, match.shared);
     if (reply->verb == SMS_VERB_UNCLEAR)
         return with_response(q, SMS_UNCLEAR,
-                             STR("Nothing was acknowledged. Reply with only the code, or with the "
-                                 "code and a snooze, such as \"snooze 2h\"."));
+                             STR(SMS_NOT_ACKNOWLEDGED ". Reply with only the code, or with the "
+                                                      "code and a snooze, such as \"snooze 2h\"."));
     if (m == NULL && confirm_test(q))
         return with_response(q, SMS_ACCEPTED, STR("Your test page is confirmed."));
     if (m == NULL)

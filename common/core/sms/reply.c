@@ -85,10 +85,10 @@ static bool may_be_mistyped_id(struct str word)
     return has_digit;
 }
 
-/* Allows other text after a command such as "1" or "ack", unless its first word may be a mistyped
- * ID. After "ok" or "yes", only a few filler words are allowed, because a reply such as "ok but I
- * can't" must not acknowledge the incident and stop its pages. */
-bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
+/* `allows_comment` allows other text after a command such as "1" or "ack", unless its first word
+ * may be a mistyped ID. After "ok" or "yes", only a few filler words are allowed, because a reply
+ * such as "ok but I can't" must not acknowledge the incident and stop its pages. */
+static bool is_ack(struct str text, bool allows_comment, struct arena *a, struct str *ret_id)
 {
     static const char *const fillers[] = {"on", "got", "it", "thanks", "thx", NULL};
     struct str all = str_trim(text), rest = str_sub(all, 0, str_find_char(all, '\n'));
@@ -106,9 +106,14 @@ bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
         else if ((is_id(word) || sms_reply_is_code(word, &code)) && ret_id->n == 0)
             *ret_id = ascii_lower_copy(word, a);
         else if (word.n > 0 && !(agrees && is_one_of(word, fillers)))
-            return commanded && !may_be_mistyped_id(word);
+            return allows_comment && commanded && !may_be_mistyped_id(word);
     }
     return agrees || commanded || ret_id->n > 0;
+}
+
+bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
+{
+    return is_ack(text, true, a, ret_id);
 }
 
 bool sms_reply_has_command(struct str text)
@@ -224,17 +229,21 @@ struct sms_coded_reply sms_reply_parse_coded(struct str text, struct arena *a)
 {
     struct str all = str_trim(text), line = str_sub(all, 0, str_find_char(all, '\n')), id;
     struct sms_coded_reply ret = {.prefix = STR_EMPTY, .digits = STR_EMPTY};
+    bool allows_comment = true;
 
     for (struct str rest = line; rest.n > 0 && ret.digits.n == 0;) {
         struct str before = str_sub(line, 0, line.n - rest.n);
 
+        if (!read_prefixed_code(next_word(&rest), &ret))
+            continue;
+        /* A page starts with its code, and may continue with "1 disk has failed". */
+        allows_comment = sms_reply_has_command(before);
         /* A code counts as "ok", so "CODE thanks" acknowledges, and "CODE I can't" does not. */
-        if (read_prefixed_code(next_word(&rest), &ret))
-            line = arena_fmt(a, "ok " STR_FMT " " STR_FMT, STR_ARG(before), STR_ARG(rest));
+        line = arena_fmt(a, "ok " STR_FMT " " STR_FMT, STR_ARG(before), STR_ARG(rest));
     }
     if (sms_reply_is_snooze(line, a, &ret.snooze))
         ret.verb = ret.snooze.valid && ret.snooze.id.n == 0 ? SMS_VERB_SNOOZE : SMS_VERB_UNCLEAR;
-    else if (sms_reply_is_ack(line, a, &id) && id.n == 0)
+    else if (is_ack(line, allows_comment, a, &id) && id.n == 0)
         ret.verb = SMS_VERB_ACK;
     return ret;
 }

@@ -32,5 +32,6 @@ struct sms_coded_reply {
     struct sms_snooze snooze;
 };
 
-/* Finds the code anywhere in the first line, and parses the other words like any reply. */
+/* Finds the code anywhere in the first line, and parses the other words like any reply. A comment
+ * is allowed only if the command precedes the code, so that a copy of a page is no answer. */
 struct sms_coded_reply sms_reply_parse_coded(struct str text, struct arena *a);

@@ -1,11 +1,9 @@
 #include "common/core/sms/reply_cleanup.h"
 
 #include "common/base/ascii_and_encodings.h"
-#include "common/base/buf.h"
 #include "common/base/text/search.h"
 #include "common/base/utf8.h"
 #include "common/core/integrations/services/sms_code.h"
-#include "common/core/integrations/services/sms_length.h"
 
 #include <unictype.h>
 
@@ -57,36 +55,4 @@ struct str sms_join_code(struct str text, struct str prefix, struct arena *a)
         return text;
     return arena_fmt(a, STR_FMT "%.*s" STR_FMT, STR_ARG(str_sub(text, 0, code.from)),
                      (int)code.digits_n, code.digits, STR_ARG(str_sub(text, code.to, text.n)));
-}
-
-/* Returns the length of the text up to and including the ending of a page, or 0 if it has none. */
-static size_t page_length(struct str text)
-{
-    for (size_t n = 1; n <= text.n; n++) {
-        struct str page = str_sub(text, 0, n);
-
-        if (str_ends(page, STR(SMS_INSTRUCTION)) || str_ends(page, STR(SMS_SHORT_INSTRUCTION)) ||
-            str_ends(page, STR(SMS_OMISSION)))
-            return n;
-    }
-    return 0;
-}
-
-struct str sms_remove_pasted_page(struct str text, struct str prefix, struct arena *a)
-{
-    const struct written_code code = find_code(text, prefix);
-    struct str rest = str_sub(text, code.to, text.n);
-    size_t length = page_length(rest);
-    struct buf b = BUF_EMPTY;
-
-    if (code.digits_n == 0 || length == 0)
-        return text;
-    /* If the code appears again, the sender wrote the first one and the words after it. */
-    if (str_contains(str_sub(rest, 0, length), (struct str){code.digits, code.digits_n}))
-        return text;
-    buf_add_str(&b, str_sub(text, 0, code.to));
-    rest = str_sub(rest, length, rest.n);
-    for (struct str line; str_split(&rest, '\n', &line);)
-        buf_add_fmt(&b, " " STR_FMT, STR_ARG(line));
-    return buf_take(&b, a);
 }

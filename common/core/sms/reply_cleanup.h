@@ -7,6 +7,3 @@
 
 /* Turns "G 1234-5678" into "G12345678". */
 struct str sms_join_code(struct str text, struct str prefix, struct arena *a);
-/* Replaces a pasted page with its code. The lines after the page join the code's line, because
- * they may decline the page. */
-struct str sms_remove_pasted_page(struct str text, struct str prefix, struct arena *a);

@@ -59,6 +59,26 @@ def installation(tmp_path_factory):
         yield c
 
 
+def check_copies(c, nodes, user, title):
+    """The gateway reports each failed text with the recipient's number, the text and its own ID."""
+    def post(text, **more):
+        fields = {"secret": SECRETS["G" if nodes == GLOBALS else "FRA"], "from": PHONES[user], "text": text, "id": "4711", **more}
+        for node in nodes:
+            assert request(c.url(node) + "/api/v1/sms", fields)[0] == 200
+
+    def response(start):
+        return until(start, lambda: next((text for text in c.texts(user) if text.startswith(start)), None))
+
+    post(f"{c.code(user, title)} 1 disk has failed")  # A custom text has no known ending, so it gets one response.
+    post("Resolved: Fan at fra1.")
+    for text in c.page(user, title), response("Nothing was acknowledged"), response("Reply with a code"):
+        ignored = c.callbacks("ignored_report")
+        post(text)
+        post(text, status="unlisted")
+        assert c.callbacks("ignored_report") == ignored + 2 * len(nodes)
+    assert "acknowledged" not in [c.incident(node, title)["state"] for node in nodes]
+
+
 def check_texts(c, nodes, user):
     latin, russian, long = (f"{name}{user.title()}" for name in ("Link", "Disk", "Lag"))
     c.fire(latin, labels={"instance": "gw7"}, summary="The line from Córdoba to Łódź is down")
@@ -70,10 +90,11 @@ def check_texts(c, nodes, user):
     c.acknowledge(nodes, user, latin, f"“{text.partition(digits)[0]} {digits[:4]}-{digits[4:]}”")
     text = c.page(user, russian)
     assert len(text) <= 70 and "db7" in text and "На диске закончилось место" in text
-    c.acknowledge(nodes, user, russian, text)
     text = c.page(user, long)
     assert len(text) == 160 and "queue-7" in text and "Reply" not in text
-    c.acknowledge(nodes, user, long, text)
+    check_copies(c, nodes, user, long)
+    for title in russian, long:
+        c.acknowledge(nodes, user, title, c.code(user, title))
 
 
 def test_status_warns_about_a_national_number_in_the_roster(c, monkeypatch):
@@ -87,11 +108,11 @@ def test_status_warns_about_a_national_number_in_the_roster(c, monkeypatch):
     until("the corrected roster", lambda: not has_warning())
 
 
-def test_global_texts_name_the_object_and_can_be_pasted(c):
+def test_global_texts_name_the_object_and_their_copies_are_ignored(c):
     check_texts(c, GLOBALS, "dba")
 
 
-def test_standby_texts_name_the_object_and_can_be_pasted(c):
+def test_standby_texts_name_the_object_and_their_copies_are_ignored(c):
     c.cut("fra1")
     check_texts(c, EDGES, "ann")
 
@@ -110,4 +131,4 @@ def test_the_example_of_the_guide_sends_a_storm_as_a_short_digest(c):
     c.fire(*(f"Rack{n}" for n in range(60)))
     digest = c.page("ann", " incidents")
     assert len(digest) <= 160 and len(c.codes("ann", "Rack")) <= 2
-    c.acknowledge(EDGES, "ann", "Rack59", digest)
+    c.acknowledge(EDGES, "ann", "Rack59", digest.split()[0])

@@ -7,8 +7,8 @@
 #define SMS_SEPTETS_MAX 160
 #define SMS_UNITS_MAX 70
 
-/* The ending of the default text of a page, and what replaces it as the text grows. A reply is
- * recognized as a pasted page by these endings, so they must be something that no one types. */
+/* The ending of the default text of a page, and what replaces it as the text grows. A copy of a
+ * page is recognized by these endings, so they must be something that no one types. */
 #define SMS_INSTRUCTION " Reply with the code to acknowledge."
 #define SMS_SHORT_INSTRUCTION " Reply with the code."
 #define SMS_OMISSION "(..)"

@@ -75,7 +75,7 @@ static void only_a_clear_reply_counts(void **state UNUSED)
     }
 }
 
-static void a_code_may_be_grouped_quoted_or_pasted_with_its_page(void **state UNUSED)
+static void a_code_may_be_grouped_or_quoted_but_a_copied_page_is_no_answer(void **state UNUSED)
 {
     static const struct {
         const char *text, *digits;
@@ -89,11 +89,15 @@ static void a_code_may_be_grouped_quoted_or_pasted_with_its_page(void **state UN
                  {"G\u00a06903–6675+1", "69036675", SMS_VERB_ACK},
                  {"“G+69036675”", "69036675", SMS_VERB_ACK},
                  {"‘G69036675’", "69036675", SMS_VERB_ACK},
-                 {PAGE, "69036675", SMS_VERB_ACK},
-                 {"„" PAGE "“ ok", "69036675", SMS_VERB_ACK},
-                 {"G69036675 Сбой д(..)", "69036675", SMS_VERB_ACK},
-                 {"G69036675 Down. Reply with the code.", "69036675", SMS_VERB_ACK},
-                 {PAGE " snooze 2h", "69036675", SMS_VERB_SNOOZE},
+                 {PAGE, "69036675", SMS_VERB_UNCLEAR},
+                 {PAGE "&id=4711", "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 Сбой д(..)", "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 Down. Reply with the code.", "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 1 disk has failed", "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 ACK needed: DiskFull", "69036675", SMS_VERB_UNCLEAR},
+                 {"G69036675 ack, on it", "69036675", SMS_VERB_ACK},
+                 {"ack G69036675 looking now", "69036675", SMS_VERB_ACK},
+                 {"G69036675\n" PAGE, "69036675", SMS_VERB_ACK},
                  {PAGE " not mine", "69036675", SMS_VERB_UNCLEAR},
                  {PAGE "\nI can’t", "69036675", SMS_VERB_UNCLEAR},
                  {"Disliked “" PAGE "”", "69036675", SMS_VERB_UNCLEAR},
@@ -221,7 +225,7 @@ int main(void)
         cmocka_unit_test(no_code_is_reused_within_48_hours),
         cmocka_unit_test(a_code_depends_on_its_issuer_secret_and_recipient),
         cmocka_unit_test(only_a_clear_reply_counts),
-        cmocka_unit_test(a_code_may_be_grouped_quoted_or_pasted_with_its_page),
+        cmocka_unit_test(a_code_may_be_grouped_or_quoted_but_a_copied_page_is_no_answer),
         cmocka_unit_test(a_text_fits_one_sms),
         cmocka_unit_test(numbers_match_however_they_are_written),
         cmocka_unit_test(the_limit_ignores_repeats_and_expires),
