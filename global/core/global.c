@@ -95,6 +95,7 @@
 #include "global/core/webhooks/pagerduty_lookups.h"
 #include "global/core/webhooks/pushover_receipts.h"
 #include "global/core/webhooks/slack_socket.h"
+#include "global/core/webhooks/sms_candidates.h"
 #include "global/core/webhooks/twilio_acks.h"
 
 #include <assert.h>
@@ -587,6 +588,7 @@ static const struct global_events events = {
     .on_silences_changed = incident_on_silences_changed,
     .on_incident_unlink = inhibition_forget,
     .on_opt_out = incident_on_opt_out,
+    .needs_reply_id = page_needs_reply_id,
     .standby_acknowledge = standby_acknowledge,
     .new_engine = global_new,
 };

@@ -104,7 +104,8 @@ struct notice_page {
     struct str severity;
     struct str ack_url; /* URL for acknowledging the incident, or "" if unknown. */
     bool low_urgency;
-    bool follows_wait; /* The only earlier step was a `wait`, which paged no one. */
+    bool needs_reply_id; /* A text reply of "1" could be rejected as ambiguous. */
+    bool follows_wait;   /* The only earlier step was a `wait`, which paged no one. */
     const struct notice_digest *digest; /* NULL if the notice is about one incident. */
 };
 

@@ -21,6 +21,7 @@ struct report;
 struct report_state;
 struct opt_out;
 struct out;
+struct page;
 struct site;
 struct stream;
 
@@ -125,6 +126,8 @@ struct global_events {
     /* Reports whether a phone's opt-out from text messages is active, after the table of opt-outs
      * or the configuration has changed. */
     void (*on_opt_out)(struct global *g, const struct opt_out *o, bool active, struct out *out);
+    /* Returns whether a text reply to the page that is about to be sent must name its incident. */
+    bool (*needs_reply_id)(const struct global *g, const struct page *p);
     /* Applies the acknowledgements from standby before a step is taken. Returns whether they have
      * changed the incident or postponed the step. */
     bool (*standby_acknowledge)(struct global *g, struct incident *i, struct out *out);

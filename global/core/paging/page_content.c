@@ -20,6 +20,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/urgency.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/open_service_pages.h"
@@ -256,6 +257,7 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
     struct notice_page *page = page_details(g, p, a);
 
     service_page_continue(g, p, page, a);
+    page->needs_reply_id = node_events(g)->needs_reply_id(g, p);
     return build_notice(g, p->incident, page, a);
 }
 

@@ -275,15 +275,20 @@ static bool has_unanswered_new_alert(const struct global *g, const struct incide
     return incident_has_ack(i) && answer_covers_more(g, i, answer_scope(g, i, latest));
 }
 
-bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
-                        struct str text, const struct recipients *c, struct arena *a)
+/* A reply without an ID, and the page that it is probably for. */
+struct presumed_reply {
+    const struct incident *meant;
+    uint64_t digest;
+    int64_t page_ms;
+    bool is_delivered, has_command;
+};
+
+static bool may_be_for_other_text(const struct global *g, const struct presumed_reply *r,
+                                  const struct recipients *c, struct arena *a)
 {
-    struct last_texts own = last_texts_of(g, meant, c, a);
-    int64_t page_ms = own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms;
-    int64_t recent_ms =
-        is_delivery_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
+    int64_t recent_ms = r->is_delivered ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
     int64_t resolved_from_ms =
-        min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - FOLLOWUP_RETRY_MS;
+        min_i64(r->page_ms, recent_ms) - node_config(g)->reopen_window_ms - FOLLOWUP_RETRY_MS;
     struct incident_set set CLEARED_SET = incidents_of_phone(g, c, resolved_from_ms, SIZE_MAX);
 
     for (size_t k = 0; k < set.n; k++) {
@@ -291,21 +296,35 @@ bool is_reply_ambiguous(const struct global *g, const struct incident *meant, ui
         struct str user = paged_as(i, c);
         struct last_texts other;
 
-        if (i == meant || user.n == 0 ||
+        if (i == r->meant || user.n == 0 ||
             (incident_accepts_answers(g, i) && !incident_acked(i) &&
-             digest_records_find(&i->digests, digest) != NULL) ||
+             digest_records_find(&i->digests, r->digest) != NULL) ||
             (i->facts.resolved && i->resolved_wall_ms < resolved_from_ms))
             continue;
         other = last_texts_of(g, i, c, a);
-        if (is_page_settled(g, i, user, other) && sms_reply_has_command(text))
+        if (is_page_settled(g, i, user, other) && r->has_command)
             continue;
-        if (other.notice_ms >= page_ms || other.notice_ms > recent_ms ||
+        if (other.notice_ms >= r->page_ms || other.notice_ms > recent_ms ||
             (other.page_ms > recent_ms && !was_acked_by(i, user, 0)))
             return true;
     }
-    if (own.notice_ms > page_ms && (digest != 0 || !has_unanswered_new_alert(g, meant, c)))
-        return true;
     return site_that_may_text(g) != NULL;
+}
+
+bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
+                        struct str text, const struct recipients *c, struct arena *a)
+{
+    struct last_texts own = last_texts_of(g, meant, c, a);
+    const struct presumed_reply reply = {.meant = meant,
+                                         .digest = digest,
+                                         .page_ms =
+                                             own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms,
+                                         .is_delivered = is_delivery_confirmed(g, meant, c, a),
+                                         .has_command = sms_reply_has_command(text)};
+
+    if (own.notice_ms > reply.page_ms && (digest != 0 || !has_unanswered_new_alert(g, meant, c)))
+        return true;
+    return may_be_for_other_text(g, &reply, c, a);
 }
 
 void add_candidate(struct candidates *c, struct incident *i, struct arena *a)
@@ -419,7 +438,8 @@ static bool is_set_aside(const struct global *g, const struct incident *i,
            is_page_settled(g, i, paged_as(i, c), last_texts_of(g, i, c, a));
 }
 
-static bool has_active_page(const struct global *g, const struct recipients *c, struct arena *a)
+static bool has_active_page(const struct global *g, const struct recipients *c,
+                            const struct incident *except, struct arena *a)
 {
     struct incident_set set CLEARED_SET = incident_set_of_active(g);
 
@@ -427,11 +447,33 @@ static bool has_active_page(const struct global *g, const struct recipients *c, 
         const struct incident *i = set.v[k];
         struct str user = paged_as(i, c);
 
-        if (user.n > 0 && incident_awaits_ack(g, i, user) && was_texted(g, i, c, a) &&
-            !is_set_aside(g, i, c, a))
+        if (i != except && user.n > 0 && incident_awaits_ack(g, i, user) &&
+            was_texted(g, i, c, a) && !is_set_aside(g, i, c, a))
             return true;
     }
     return false;
+}
+
+bool page_needs_reply_id(const struct global *g, const struct page *p)
+{
+    struct arena *a CLEARED_ARENA = NULL;
+    const struct presumed_reply reply = {
+        .meant = p->incident, .page_ms = node_now(g).wall_ms, .has_command = true};
+    const struct receiver_integration *to = p->outgoing.attempt.to;
+    const struct twilio_config *twilio = to->integration == &integration_twilio ? to->config : NULL;
+    const struct person *person = NULL;
+    struct recipients c;
+    struct str number;
+
+    if (twilio == NULL || twilio->way == TWILIO_CALL || twilio->answer_url.n == 0)
+        return false;
+    a = arena_new(0);
+    (void)target_receiver(node_config(g), str_from(p->target), &person);
+    number = integration_phone_number(to, person, a);
+    if (number.n == 0) /* A template computes the number, so its other texts are unknown. */
+        return true;
+    c = find_recipients(g, number, a);
+    return has_active_page(g, &c, p->incident, a) || may_be_for_other_text(g, &reply, &c, a);
 }
 
 void find_candidates(struct global *g, const struct recipients *c, struct str id,
@@ -440,7 +482,7 @@ void find_candidates(struct global *g, const struct recipients *c, struct str id
     struct incident_set set CLEARED_SET =
         id.n > 0 ? incident_set_for_key(g, archive_key_of_id(id))
                  : incidents_of_phone(g, c, INT64_MIN, LAST_HANDLED_MAX);
-    bool only_active = id.n == 0 && has_active_page(g, c, a);
+    bool only_active = id.n == 0 && has_active_page(g, c, NULL, a);
 
     *ret = (struct choice){.meant.list = BUF_EMPTY,
                            .others.list = BUF_EMPTY,

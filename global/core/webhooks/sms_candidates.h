@@ -10,6 +10,7 @@
 
 struct global;
 struct incident;
+struct page;
 struct receiver;
 
 /* The users and receivers that are paged at one phone number. */
@@ -71,6 +72,8 @@ const char *site_that_may_text(const struct global *g);
  * incidents whose last page the user has answered or received over 15 minutes ago. */
 bool is_reply_ambiguous(const struct global *g, const struct incident *meant, uint64_t digest,
                         struct str text, const struct recipients *c, struct arena *a);
+/* Returns whether the reply "1" would be rejected right after the page is texted through Twilio. */
+bool page_needs_reply_id(const struct global *g, const struct page *p);
 
 /* Looks for a digest with this reply code that was texted to the phone. Returns 0 if there is none,
  * 1 if it has set *ret_id and the name under which to acknowledge, and 2 if there are several. */
