@@ -140,7 +140,7 @@ def test_a_snooze_at_another_node_ends_with_a_page(tmp_path):
         wait_for("all nodes to report support", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", later))
         assert all(text in incidents("show", incident) for text in ("This incident is snoozed.", "Snoozed until", "snoozed until"))
         assert not [line for line in incidents("show", incident).splitlines() if line.startswith(("denied", "escalation"))]
-        assert "snoozed for 1s" in incidents("snooze", "alertname=DiskFull", "--for", "1s", "--yes")
+        assert "snoozed for 1s or until the incident resolves" in incidents("snooze", "alertname=DiskFull", "--for", "1s", "--yes")
         wait_for("the page after the snooze", 30, lambda: any(r["body"]["tocsin"]["reason"] == "ack_ended" for r in receiver.pages()))
     finally:
         cluster.stop()

@@ -325,7 +325,7 @@ static int run_snooze(const struct cli_args *a)
     /* Check the request here too, so that an error is reported once and before any prompt. */
     if (snooze_parse_request(buf_str(&action_body), clock_wall_ms(), &duration_ms, &err) < 0)
         return cli_fail("--%s: %s", flag, err.text);
-    verb.done = cli_text("snoozed %s %s", flag, end);
+    verb.done = cli_text("snoozed %s %s or until the incident resolves", flag, end);
     return change(a, a->args_n, &verb, action_body.p);
 }
 

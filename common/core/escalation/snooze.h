@@ -15,6 +15,9 @@
 #define SNOOZE_MAX_MS (7 * MS_PER_DAY)
 /* Shown in place of a user when the end of a snooze unacknowledges an incident. */
 #define SNOOZE_ACTOR "snooze"
+/* Part of every confirmation, because an alert that returns later pages before the announced end.
+ */
+#define SNOOZE_CAVEAT "The snooze ends if the incident resolves."
 
 /* Checks the duration of a new snooze. */
 MUST_CHECK int snooze_check_duration(int64_t ms, struct err *err);

@@ -67,6 +67,7 @@ struct notice_page {
     struct str by;         /* User who acknowledged, reassigned or resolved the incident, or "". */
     struct str by_name;    /* That user's full name, or "". */
     struct str comment;    /* Comment left by the user in `by`. */
+    struct str caveats;    /* Sentences about what an acknowledgement does not cover, or "". */
     uint64_t generation;
     const struct str *affected_sites;
     size_t affected_sites_n;

@@ -6,6 +6,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/model/forward_wait.h"
 #include "common/core/web/assets.h"
 #include "common/core/web/link_style.h"
@@ -471,7 +472,7 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
         add_form(b, link, &ack, STR_EMPTY, ack.button, false);
     } else if (json_view_text(i, "snoozed_until").n > 0) {
         add(b, "<p><strong>Snoozed by $", json_view_text(i, "acked_by"));
-        add(b, " until $.</strong></p>", time_of(i, "snoozed_until", a));
+        add(b, " until $.</strong> " SNOOZE_CAVEAT "</p>", time_of(i, "snoozed_until", a));
     } else if (json_view_text(i, "acked_by").n > 0) {
         add(b, "<p><strong>Acknowledged by $.</strong></p>", json_view_text(i, "acked_by"));
     }

@@ -24,7 +24,7 @@ let focusesOutcome = false; // True if a dialog has just closed, so the result g
 const RESULT_MESSAGES = {
   ack: { done: "Incident acknowledged.", failed: "Failed to acknowledge the incident",
     pending: "Your acknowledgement was saved but has not reached all nodes yet, so another page may still be sent." },
-  snooze: { done: "Incident snoozed.", failed: "Failed to snooze the incident",
+  snooze: { done: "Incident snoozed. The snooze ends if the incident resolves.", failed: "Failed to snooze the incident",
     pending: "Your snooze was saved but has not reached all nodes yet, so another page may still be sent." },
   note: { done: "Note added.", failed: "Failed to add the note",
     pending: "Your note was saved but has not reached the other nodes yet." },

@@ -188,6 +188,7 @@ export function bulkResult() {
   const needsAttention = failures.length || unconfirmed || warnings;
   const result = banner(needsAttention ? "warning" : "fine",
     `${DONE[action]} ${failures.length ? `${total - failures.length} of ` : ""}${count(total, "incident")}.`,
+    action === "snooze" ? " A snooze ends if its incident resolves." : "",
     skipped ? ` Skipped ${count(skipped, "suppressed incident")}. To respond to a suppressed incident, open it.` : "",
     unconfirmed ? ` For ${count(unconfirmed, "incident")}, the change has not reached all nodes yet${action === "note" ? "" : ", so another page may still be sent"}.` : "",
     ...(warnings ? [reasonList("Warnings", warnings)] : []),

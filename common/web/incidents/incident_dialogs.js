@@ -50,7 +50,8 @@ export function snoozeDialog(title, run) {
   const untilField = field("End time", until, `In your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`);
   let chosen = "";
   dialog(title, [
-    element("p", { class: "soft" }, "Snoozing acknowledges an incident for a limited time. If it is still open after that, escalation starts again at step 1."),
+    element("p", { class: "soft" }, "Snoozing acknowledges an incident for a limited time. If it is still open after that, escalation starts again at step 1. ",
+      "The snooze ends if the incident resolves, so use a silence for an alert that keeps returning."),
     choices("snooze", "Duration", SNOOZE_PRESETS, "1h", value => {
       chosen = value;
       untilField.hidden = until.disabled = value !== "until";

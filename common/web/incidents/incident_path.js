@@ -170,7 +170,7 @@ function pauseNodes(i) {
   }
   if (i.snoozed_until) {
     return [node("current", "clock", [strong("Snoozed")],
-      element("p", { id: "snoozed" }, `Snoozed${i.snoozed_by ? ` by ${i.snoozed_by}` : ""} until `, when(i.snoozed_until), "."))];
+      element("p", { id: "snoozed" }, `Snoozed${i.snoozed_by ? ` by ${i.snoozed_by}` : ""} until `, when(i.snoozed_until), ", or until the incident resolves."))];
   }
   if (i.state === "acknowledged" && !i.new_alerts) {
     return [node("current", "eye", [strong("Acknowledged")], element("p", {}, person(i.acked_by || "")),

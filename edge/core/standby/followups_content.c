@@ -137,9 +137,11 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         ret->by = arena_str(a, str_from(answer->user));
     if (answer != NULL && acked)
         ret->comment = arena_str(a, str_from(answer->comment));
-    if (acked && snooze != NULL)
+    if (acked && snooze != NULL) {
         ret->comment = snooze_describe_utc(
             a, now.wall_ms - now.mono_ms + snooze->at_mono_ms + snooze->snooze_ms, ret->comment);
+        ret->caveats = STR(SNOOZE_CAVEAT);
+    }
     return ret;
 }
 

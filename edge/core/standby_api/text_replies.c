@@ -131,7 +131,7 @@ static void confirm(const struct sms_request *q, const struct standby_incident *
     if (snooze_ms_of(q) > 0) {
         buf_add_str(&text, STR(" Snoozed for "));
         duration_add(&text, snooze_ms_of(q));
-        buf_add_str(&text, STR("."));
+        buf_add_str(&text, STR(". " SNOOZE_CAVEAT));
     }
     if (is_partial)
         buf_add_str(&text, STR(" Newer alerts are still unacknowledged. Reply to their page too."));

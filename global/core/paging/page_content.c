@@ -155,8 +155,10 @@ static const struct notice *build_notice(const struct global *g, const struct in
     page->url_may_be_older = node_lacking(g, CAN_LINK_PAGE).n > 0;
     page->stores_keys = node_config(g)->secret.n > 0;
     set_time_zone(g, person, page, a);
-    if (snooze != NULL)
+    if (snooze != NULL) {
         page->comment = snooze_describe(a, snooze_end_text(g, snooze, person, a), page->comment);
+        page->caveats = STR(SNOOZE_CAVEAT);
+    }
     *n = (struct notice){.receiver = to != NULL ? to->name : page->target,
                          .user = person != NULL ? &person->user : NULL,
                          .external_url = str_from(node_context(g)->external_url),

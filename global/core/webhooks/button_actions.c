@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/snooze.h"
 #include "common/core/model/incident_actions.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/permissions.h"
@@ -279,6 +280,8 @@ static struct str describe(const struct global *g, const struct button_press *p,
     if (result == PRESS_REJECTED)
         buf_add_fmt(&b, ": " STR_FMT, STR_ARG(t->obstacle));
     buf_add_char(&b, '.');
+    if (result == PRESS_APPLIED && p->action == BUTTON_SNOOZE)
+        buf_add_str(&b, STR(" " SNOOZE_CAVEAT));
     if (result == PRESS_REPEATED && total == 1)
         buf_add_fmt(&b, " The incident was %s.", actions[p->action].repeated);
     else if (reasons[result].sentence != NULL && (total == 1 || result != PRESS_RESOLVED))

@@ -41,7 +41,7 @@ struct str phone_describe_ack(const struct global *g, const struct incident *i,
     if (snooze != NULL) {
         const struct person *by = global_config_find_user(node_config(g), str_from(snooze->user));
 
-        snoozed = arena_fmt(out_arena(out), " Snoozed until " STR_FMT ".",
+        snoozed = arena_fmt(out_arena(out), " Snoozed until " STR_FMT ". " SNOOZE_CAVEAT,
                             STR_ARG(snooze_end_text(g, snooze, by, out_arena(out))))
                       .p;
     }

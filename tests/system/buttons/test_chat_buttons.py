@@ -144,7 +144,7 @@ def test_a_bot_message_follows_the_incident(services, world):
     update = services.message("/chat.update", "Acknowledged by ann")
     assert (update["channel"], update["ts"], list(buttons(update))) == ("D1", page["ts"], ["Snooze 1h", "Escalate"])
     world.wait_state("DiskFull", "acknowledged")
-    assert "Snoozed by ann for 1h." in text_of(services.press(world, "g1", update, "Snooze 1h"))
+    assert "Snoozed by ann for 1h. The snooze ends if" in text_of(services.press(world, "g1", update, "Snooze 1h"))
     assert "Escalated by ann." in text_of(services.press(world, "g1", update, "Escalate"))
     world.wait_state("DiskFull", "triggered")
     for node in world.globals:

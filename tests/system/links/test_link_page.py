@@ -198,7 +198,7 @@ def test_the_link_in_a_standby_page_works_at_the_edge(world):
     assert b"Acknowledged by ann" in fetch(link, post=True, Origin="null")[2]
     incidents = request(world.url(f"{SITE}/e1") + "/api/v1/incidents", user=world.edge_user)[1]["incidents"]
     assert [i["acked_by"] for i in incidents if i["title"] == "Offline"] == ["ann"]
-    assert b"Snoozed by ann" in fetch(link + "&do=snooze&for=1h", post=True)[2]
+    assert re.search(b"Snoozed by ann.*The snooze ends if the incident resolves", fetch(link + "&do=snooze&for=1h", post=True)[2])
     world.fire("Offline", instance="db2", summary="db2 is offline")
     wait_for("the new alert", 60, lambda: b"<ul id=alerts><li><mark>New</mark> db2 is offline" in fetch(link)[2])
     viewed = re.findall(r"viewed=[^']+", fetch(link)[2].decode())[0]  # M3: the answer covers what the view listed.

@@ -85,6 +85,7 @@ def test_a_page_link_on_a_phone(world: World, screen: Browser) -> None:
     screen.run("document.getElementById('snooze-end').value = arguments[0]", moment(2 * 86400)[:16])
     screen.click("#dialog-submit")
     until_result(screen, "Snoozed by alice until")
+    assert "or until the incident resolves" in screen.text()
     screen.click("#snooze")
     screen.click("#snooze-4h")
     screen.click("#dialog-submit")

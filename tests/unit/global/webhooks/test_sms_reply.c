@@ -134,7 +134,8 @@ static void a_reply_snoozes_the_incident(void **state)
     assert_false(incident_acked(newest(&w)));
     for (int retry = 0; retry < 2; retry++)
         assert_answer(&w, TEXT(&w, ANN, SM("4"), "snooze 2h"), 200,
-                      "Acknowledged: A. Snoozed until 15 Nov 00:13 UTC.");
+                      "Acknowledged: A. Snoozed until 15 Nov 00:13 UTC. The snooze ends if the "
+                      "incident resolves.");
     assert_int_equal(newest(&w)->facts.shared.acks.n, 1);
     assert_answer(&w, TEXT(&w, ANN, SM("5"), "snooze until 9:00"), 200, "15 Nov 09:00 UTC");
 
