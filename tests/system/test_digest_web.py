@@ -65,6 +65,14 @@ def make_world(tmp_path: Path) -> Iterator[World]:
         world.receiver.close()
 
 
+def click_during_refresh(phone: browser.Browser, selector: str) -> None:
+    """On a slow device, the view refreshes between the start and the end of a click."""
+    button = phone.find(selector)
+    phone.run("document.querySelector('main').append('Outdated'); dispatchEvent(new Event('refreshview'))")
+    wait_for("the refresh", 60, lambda: "Outdated" not in phone.text())
+    phone.ask("POST", f"/element/{button}/click")
+
+
 def test_the_link_of_a_digest_lists_and_acknowledges_its_incidents(world: World) -> None:
     cluster, receiver, phone = world
     world.fire(*({"alertname": "DiskFull", "service": service} for service in SERVICES))
@@ -85,7 +93,7 @@ def test_the_link_of_a_digest_lists_and_acknowledges_its_incidents(world: World)
     assert "DiskFull (" in phone.until("Triggered\ncritical")
     phone.open(link)
     phone.until("Acknowledge all")
-    phone.click("#ack")
+    click_during_refresh(phone, "#ack")
     assert "Acknowledge all" not in phone.until("Acknowledged (3)")
     assert sorted((i["title"], i.get("acked_by", "")) for i in cluster.incidents("g1")) == [("DiskFull", "ann")] * 3 + [("Later", "")]
 

@@ -2,6 +2,7 @@
  * for an action to complete. */
 import { announce } from "./frame.js";
 import { scrollPositions, isCurrent, view } from "./places.js";
+import { reuseButton } from "../lib/ui.js";
 
 // Selects the elements that can receive keyboard focus.
 const FOCUSABLE = "a[href], button, input, textarea, select, summary, [tabindex]";
@@ -35,14 +36,14 @@ function copyTypedValues(old, next) {
 }
 
 /**
- * Updates `old` to match `next` with minimal DOM changes, so that the selection and scroll position are kept. Forms and
+ * Updates `old` to match `next` with minimal DOM changes, so that the selection and scroll position are kept. Changed forms and
  * buttons are replaced instead, because their handlers refer to the data they were created with. A form that the user
- * is typing in is left unchanged.
+ * is typing in is left unchanged. An unchanged button stays, because replacing it during a click would lose the click.
  * @param {ChildNode} old
  * @param {ChildNode} next
  */
 function patch(old, next) {
-  if (old === next) return;
+  if (old === next || reuseButton(old, next)) return;
   if (old instanceof Text && next instanceof Text) {
     if (old.data !== next.data) old.data = next.data;
     return;

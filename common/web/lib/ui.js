@@ -217,6 +217,22 @@ export function emptyState(shape, title, ...hint) {
   return element("div", { class: "card empty" }, icon(shape), element("strong", {}, title), ...hint);
 }
 
+/** @type {WeakMap<Node, () => unknown>} */
+const pressHandlers = new WeakMap();
+
+/**
+ * Gives the button `old` the handler of `next` if they look the same, and returns whether it did. Toggles are excluded, because
+ * their handlers change their own element.
+ * @param {Node} old
+ * @param {Node} next
+ */
+export function reuseButton(old, next) {
+  const handler = pressHandlers.get(next);
+  if (!handler || !old.isEqualNode(next) || /** @type {Element} */ (old).hasAttribute("aria-expanded")) return false;
+  pressHandlers.set(old, handler);
+  return true;
+}
+
 /**
  * Creates a button. If `denied` is set, the button stays focusable, and pressing it shows that reason instead.
  * @param {string} text
@@ -230,7 +246,8 @@ export function button(text, onPress, options = {}) {
   const picture = denied ? "lock" : shape;
   const e = element("button", { type: "button", ...attributes, ...(denied ? { "aria-disabled": "true", title: denied } : {}) },
     ...(picture ? [icon(picture)] : []), text);
-  e.addEventListener("click", () => denied ? dialog("Not available", [element("p", {}, sentence(denied))]) : onPress());
+  pressHandlers.set(e, () => denied ? dialog("Not available", [element("p", {}, sentence(denied))]) : onPress());
+  e.addEventListener("click", () => pressHandlers.get(e)?.());
   return e;
 }
 
