@@ -689,6 +689,7 @@ components:
             properties: {v: *v, effective: *boolean, acknowledged: *integer, already_acknowledged: *integer, resolved: *integer, missing: *integer,
                          skipped: {<<: *integer,
                          description: The number of incidents that were reassigned or have reopened since the digest.},
+                         warning: {<<: *text, description: Counts the alerts that are still unacknowledged.},
                          skipped_because: {<<: *text, description: Names the first five skipped incidents.}}
     Heartbeats:
       description: The heartbeat monitors.
@@ -738,7 +739,7 @@ components:
         url: {<<: *text, description: The URL of `node`.}
         unreachable_node: {<<: *text, description: An unreachable global node that may still be paging for a manual incident.}
         paging: {type: string, description: The users and receivers that the request pages first.}
-        warning: {type: string, description: Names the silences that no longer apply after a reassignment.}
+        warning: {type: string, description: "Names the silences that no longer apply after a reassignment, or counts the alerts that an answer leaves unacknowledged."}
         cut_off:
           <<: *texts
           description: The sites that have not received the action. If they are on standby, also acknowledge the incident on their edges.
@@ -1106,6 +1107,7 @@ components:
             The number of suppressed alerts that are firing besides those that caused the notification, if any. A page lists them last,
             and a `resolved` event omits them.
         expired_alerts: {<<: *integer, description: "The number of alerts that resolved only because their sender stopped reporting them, if any."}
+        unacknowledged_alerts: {<<: *integer, description: "In an `acknowledged` event, the number of firing alerts that still need an answer, if any."}
         urgency: {type: string, enum: [low], description: Absent for high urgency.}
         digest:
           type: object
@@ -1122,7 +1124,7 @@ components:
                 type: object
                 properties:
                   {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text,
-                   affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer}
+                   affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer, unacknowledged_alerts: *integer}
     FirstAlert:
       type: object
       description: The texts of the incident's most important alert. Unacknowledged alerts come first.

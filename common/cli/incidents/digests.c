@@ -25,6 +25,8 @@ static void print_counts(const struct cli_response *response)
     if (am_count_of(o, "skipped") > 0)
         table_print_line(stdout, "%lu skipped: %s", am_count_of(o, "skipped"),
                          am_text_of(o, "skipped_because").p);
+    if (am_text_of(o, "warning").n > 0)
+        table_print_line(stdout, "%s", am_text_of(o, "warning").p);
     if (response->status == 202)
         printf("The change has not reached all nodes yet, so more pages may still be sent.\n");
 }

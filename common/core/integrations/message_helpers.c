@@ -292,6 +292,8 @@ static void put_alert_counts(struct json_writer *w, const struct notice_page *p)
         JSON_PUT(w, KV("suppressed_alerts", p->suppressed_alerts));
     if (p->expired_alerts > 0)
         JSON_PUT(w, KV("expired_alerts", p->expired_alerts));
+    if (p->unanswered_alerts > 0)
+        JSON_PUT(w, KV("unacknowledged_alerts", p->unanswered_alerts));
 }
 
 static void put_digest(struct json_writer *w, const struct notice_digest *d)

@@ -53,11 +53,11 @@ export function outcome(name, response) {
   if (response instanceof Error) return { text: `${failed}: ${response.message}`, bad: true };
   const { effective, node, paging, skipped, skipped_because, warning, cut_off: sites } =
     /** @type {{effective?: boolean, node?: string, paging?: string, skipped?: number, skipped_because?: string, warning?: string, cut_off?: string[]}} */ (response);
-  if (skipped) return { text: `Skipped ${skipped}: ${skipped_because}. The other incidents are acknowledged.`, bad: true };
   const caution = warning ? ` ${sentence(warning)}` : "";
+  if (skipped) return { text: `Skipped ${skipped}: ${skipped_because}. The other incidents are acknowledged.${caution}`, bad: true };
   if (effective !== false) return { text: (paging ? `${done} Paging ${paging}.` : done) + caution, bad: !!warning };
   if (sites && ["ack", "snooze", "resolve"].includes(name))
-    return { text: `Your action was saved but has not reached ${sites.join(", ")} yet, so another page may still be sent.`, bad: true, delivered: done };
+    return { text: `Your action was saved but has not reached ${sites.join(", ")} yet, so another page may still be sent.${caution}`, bad: true, delivered: done };
   return { pending: true, text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}${caution}`, bad: true };
 }
 

@@ -418,3 +418,12 @@ void standby_answers_import_ends(const struct edge *e, struct standby_incident *
     else
         standby_answers_uncover(i);
 }
+
+struct unanswered_alerts standby_unanswered_alerts(const struct standby_incident *i)
+{
+    struct unanswered_alerts ret = {0};
+
+    STANDBY_EACH_FIRING (i, f)
+        ret.n += f->seen && !f->suppressed && standby_firing_is_unanswered(f);
+    return ret;
+}

@@ -8,6 +8,7 @@
 
 #include "common/base/now.h"
 #include "common/base/str.h"
+#include "common/core/subject/answer_caveats.h"
 
 struct alert;
 struct edge;
@@ -57,3 +58,5 @@ void standby_answers_separate(struct standby_incident *i);
 void standby_answers_uncover(struct standby_incident *i);
 /* Returns whether the record shows its acknowledgement as timed out. */
 bool standby_ack_has_timed_out(const struct standby_incident *i, struct now now);
+
+struct unanswered_alerts standby_unanswered_alerts(const struct standby_incident *i);

@@ -4,6 +4,7 @@
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/answers.h"
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
 
@@ -137,10 +138,16 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         ret->by = arena_str(a, str_from(answer->user));
     if (answer != NULL && acked)
         ret->comment = arena_str(a, str_from(answer->comment));
+    if (acked) {
+        const struct unanswered_alerts unanswered = standby_unanswered_alerts(p->incident);
+
+        ret->unanswered_alerts = unanswered.n;
+        ret->caveats = unanswered_text(unanswered, a);
+    }
     if (acked && snooze != NULL) {
         ret->comment = snooze_describe_utc(
             a, now.wall_ms - now.mono_ms + snooze->at_mono_ms + snooze->snooze_ms, ret->comment);
-        ret->caveats = STR(SNOOZE_CAVEAT);
+        ret->caveats = sentences_join(ret->caveats, STR(SNOOZE_CAVEAT), a);
     }
     return ret;
 }

@@ -1,6 +1,7 @@
 #include "edge/core/standby_api/actions.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/json/json_output.h"
 #include "common/base/text/search.h"
 #include "common/core/api/cors.h"
 #include "common/core/api/response.h"
@@ -196,6 +197,18 @@ struct str standby_action_result(const struct edge *e)
 {
     return standby_actions_are_effective(e) ? STR("{\"v\":1,\"effective\":true}")
                                             : STR("{\"v\":1,\"effective\":false}");
+}
+
+struct str standby_action_result_for(const struct edge *e, const struct standby_incident *i,
+                                     const struct standby_action *a, struct out *out)
+{
+    struct json_writer *w = response_begin(out);
+
+    json_put_bool(w, "effective", standby_actions_are_effective(e));
+    if (a->has_message)
+        json_put_nonempty(w, "warning",
+                          unanswered_text(standby_unanswered_alerts(i), out_arena(out)));
+    return json_finish(w);
 }
 
 void standby_action_reply(const struct edge *e, const struct engine_request *r, uint64_t txn,

@@ -50,6 +50,9 @@ void standby_action_apply(struct edge *e, struct standby_incident *i,
 bool standby_actions_are_effective(const struct edge *e);
 /* Returns the JSON response to an action on one incident. */
 struct str standby_action_result(const struct edge *e);
+/* Also warns about the alerts that an answer to a message has left unacknowledged. */
+struct str standby_action_result_for(const struct edge *e, const struct standby_incident *i,
+                                     const struct standby_action *a, struct out *out);
 /* Responds with status 200 or 202 once the transaction is stored. */
 void standby_action_reply(const struct edge *e, const struct engine_request *r, uint64_t txn,
                           struct str body, struct out *out);

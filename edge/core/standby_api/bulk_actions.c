@@ -6,6 +6,7 @@
 #include "common/core/api/response.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/answers.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/standby_api/actions.h"
 #include "edge/core/standby_api/incidents_api.h"
@@ -173,6 +174,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
                                const struct found_digest *d, struct now now, struct out *out)
 {
     uint64_t acknowledged = 0, resolved = 0, unknown = 0, txn = 0;
+    struct unanswered_alerts unanswered = {0};
     struct standby_action action;
     struct json_writer *w;
 
@@ -190,6 +192,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
             standby_action_apply(e, i, &action, now, out);
             acknowledged++;
         }
+        unanswered.n += standby_unanswered_alerts(i).n;
         txn = i->txn > txn ? i->txn : txn;
     }
     w = response_begin(out);
@@ -197,6 +200,7 @@ static void acknowledge_digest(struct edge *e, const struct engine_request *r,
              KV("acknowledged", acknowledged),
              KV("already_acknowledged", d->members.n - acknowledged - resolved - unknown),
              KV("resolved", resolved), KV("missing", d->missing + unknown));
+    json_put_nonempty(w, "warning", unanswered_text(unanswered, out_arena(out)));
     standby_action_reply(e, r, txn, json_finish(w), out);
 }
 

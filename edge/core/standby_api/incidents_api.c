@@ -652,7 +652,7 @@ static void handle_action(struct edge *e, struct standby_incident *i,
         break;
     case STANDBY_ANSWER_OK:
         standby_action_apply(e, i, &action, now, out);
-        standby_action_reply(e, r, i->txn, standby_action_result(e), out);
+        standby_action_reply(e, r, i->txn, standby_action_result_for(e, i, &action, out), out);
         break;
     }
 }

@@ -9,6 +9,7 @@
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/drill/drill.h"
 #include "edge/core/node/node.h"
+#include "edge/core/standby/answers.h"
 #include "edge/core/standby/messages.h"
 #include "edge/core/standby/reconcile.h"
 #include "edge/core/standby/record_store_merge.h"
@@ -110,15 +111,6 @@ static int64_t snooze_ms_of(const struct sms_request *q)
     return q->callback.reply.verb == SMS_VERB_SNOOZE ? q->callback.reply.snooze.duration_ms : 0;
 }
 
-static bool has_unanswered_alerts(const struct standby_incident *i)
-{
-    STANDBY_EACH_FIRING (i, f) {
-        if (f->seen && !f->suppressed && standby_firing_is_unanswered(f))
-            return true;
-    }
-    return false;
-}
-
 static void confirm(const struct sms_request *q, const struct standby_incident *last, size_t count,
                     bool is_partial)
 {
@@ -164,7 +156,7 @@ static bool answer(const struct sms_request *q, const struct sms_message *named)
             continue;
         standby_action_apply(q->engine, m->object, &action, q->now, q->out);
         last = m->object;
-        is_partial |= has_unanswered_alerts(last);
+        is_partial |= standby_unanswered_alerts(last).n > 0;
         count++;
     }
     if (last != NULL)

@@ -2,6 +2,7 @@
 
 #include "common/core/api/http_params.h"
 #include "common/core/notify/digest.h"
+#include "common/core/subject/answer_caveats.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/response.h"
@@ -74,6 +75,9 @@ static void answer(struct global *g UNUSED, uint64_t request_id, const struct ac
              KV("resolved", counts->resolved), KV("missing", counts->missing));
     if (counts->skipped > 0)
         JSON_PUT(w, KV("skipped", counts->skipped), KV("skipped_because", counts->skipped_text));
+    json_put_nonempty(w, "warning",
+                      unanswered_text((struct unanswered_alerts){.n = counts->unanswered_alerts},
+                                      out_arena(out)));
     out_reply_json(out, request_id, effective ? 200 : 202, json_finish(w));
 }
 

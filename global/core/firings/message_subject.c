@@ -170,6 +170,27 @@ static bool escalates_new_alerts(const struct notice_page *page,
            since_wall_ms > answered->v[0]->s.starts_wall_ms;
 }
 
+/* M3: the notice of an acknowledgement only counts the alerts that it does not cover, unless no
+ * others are firing. */
+static struct unanswered_alerts split_unanswered(const struct incident *i,
+                                                 struct listed_reports *by_rank,
+                                                 unsigned *site_ranks, struct arena *a)
+{
+    struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+    struct unanswered_alerts ret = {.n = by_rank[RANK_UNANSWERED].total, .sites = sites};
+
+    for (size_t k = 0; k < i->sites.n; k++) {
+        if (first_rank(i, site_ranks[k]) != RANK_UNANSWERED)
+            continue;
+        sites[ret.sites_n++] = arena_str(a, str_from(i->sites.v[k]));
+        /* Without answered alerts, the site is left out like a suppressed one. */
+        site_ranks[k] = (site_ranks[k] & BIT(RANK_ANSWERED)) | BIT(RANK_SUPPRESSED);
+    }
+    if (by_rank[RANK_ANSWERED].n > 0)
+        by_rank[RANK_UNANSWERED] = (struct listed_reports){0};
+    return ret;
+}
+
 struct message_subject message_subject_of(const struct global *g, const struct incident *i,
                                           const struct notice_page *page, struct arena *a)
 {
@@ -199,6 +220,8 @@ struct message_subject message_subject_of(const struct global *g, const struct i
         (is_for_new || by_rank[RANK_PAGED_BEFORE].n > 0 ||
          escalates_new_alerts(page, &by_rank[RANK_ANSWERED], s.new_since_wall_ms)))
         s.new_n = by_rank[RANK_UNANSWERED].total;
+    if (page->event == NOTICE_ACKNOWLEDGED && i->facts.shared.new_alerts.n > 0)
+        s.unanswered = split_unanswered(i, by_rank, site_ranks, a);
     s.expired_n = by_rank[RANK_EXPIRED].total;
     for (enum rank rank = 0; rank <= RANK_RESOLVED; rank++)
         add_reports(&s.named, &by_rank[rank]);
@@ -252,4 +275,14 @@ struct str incident_shown_title(const struct incident *i, struct arena *a)
     }
     return notice_full_title(a, str_from(i->title),
                              alerts_detail(a, alerts, n, incident_detail(i, a)));
+}
+
+struct str incident_unanswered_text(const struct global *g, const struct incident *i,
+                                    struct arena *a)
+{
+    const struct notice_page notice = {.event = NOTICE_ACKNOWLEDGED, .reason = STR_EMPTY};
+
+    if (i->facts.shared.new_alerts.n == 0)
+        return STR_EMPTY;
+    return unanswered_text(message_subject_of(g, i, &notice, a).unanswered, a);
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "common/core/model/notice.h"
+#include "common/core/subject/answer_caveats.h"
 
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 
@@ -25,6 +26,7 @@ struct message_subject {
     /* The first `new_n` named alerts are new. It is 0 unless the page is about new alerts. */
     size_t new_n;
     int64_t new_since_wall_ms;
+    struct unanswered_alerts unanswered; /* Set only for NOTICE_ACKNOWLEDGED. */
     struct str title;
     const struct str *sites;
     size_t sites_n;
@@ -39,3 +41,6 @@ struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct 
 
 /* Returns the title and detail as pages show them, for other messages about the incident. */
 struct str incident_shown_title(const struct incident *i, struct arena *a);
+/* Returns the sentence about the alerts that the incident's answers do not cover, or "". */
+struct str incident_unanswered_text(const struct global *g, const struct incident *i,
+                                    struct arena *a);

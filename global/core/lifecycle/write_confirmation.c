@@ -5,6 +5,8 @@
 #include "common/base/vec.h"
 #include "common/core/api/response.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/ack_coverage.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/firing_by_site.h"
@@ -410,7 +412,9 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
     struct str id = a != NULL ? str_from(a->id) : STR_EMPTY, winner;
     struct pending_write write = {
         .ops = &ack_request_ops, .txn = txn_of_ack(g, id), .request_id = request_id};
-    struct incident_write *w = add(g, write, incident_id(i), id);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct incident_write *w =
+        add_with_warning(g, write, incident_id(i), id, incident_unanswered_text(g, i, scratch));
 
     w->answer = answer;
     w->was_paging_node = confirming_node(g, i, &winner) == PAGER_SELF;
@@ -476,6 +480,7 @@ void acks_answer_later(struct global *g, uint64_t request_id, struct incident *c
         const struct ack *a = ack_of(v[k], user);
         struct str winner;
 
+        w->counts.unanswered_alerts += ack_coverage_uncovered_count(v[k]);
         str_copy(w->v[k].incident, sizeof(w->v[k].incident), incident_id(v[k]));
         str_copy(w->v[k].id, sizeof(w->v[k].id), a != NULL ? str_from(a->id) : STR_EMPTY);
         w->v[k].was_paging_node = confirming_node(g, v[k], &winner) == PAGER_SELF;

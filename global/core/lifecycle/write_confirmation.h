@@ -49,7 +49,8 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 /* What has happened to the incidents of a digest that a user acknowledged. */
 struct ack_counts {
     uint64_t acknowledged, already_acknowledged, resolved;
-    uint64_t missing; /* Incidents that this node does not know to be part of the digest. */
+    uint64_t missing;         /* Incidents that this node does not know to be part of the digest. */
+    size_t unanswered_alerts; /* Alerts of these incidents that no answer covers. */
     uint64_t skipped; /* Incidents that were reassigned or have reopened since the digest. */
     char skipped_text[SKIPPED_NAMES_MAX * (SKIPPED_TITLE_MAX + 32)]; /* Names the first of them. */
 };

@@ -93,6 +93,8 @@ static struct message_subject add_subject(const struct global *g, const struct i
     page->shown_sites_n = s.sites_n;
     page->suppressed_alerts = s.suppressed.total;
     page->expired_alerts = s.expired_n;
+    page->unanswered_alerts = s.unanswered.n;
+    page->caveats = unanswered_text(s.unanswered, a);
     page->new_alerts = s.new_n;
     page->new_since_wall_ms = s.new_n > 0 ? s.new_since_wall_ms : 0;
     return s;
@@ -157,7 +159,7 @@ static const struct notice *build_notice(const struct global *g, const struct in
     set_time_zone(g, person, page, a);
     if (snooze != NULL) {
         page->comment = snooze_describe(a, snooze_end_text(g, snooze, person, a), page->comment);
-        page->caveats = STR(SNOOZE_CAVEAT);
+        page->caveats = sentences_join(page->caveats, STR(SNOOZE_CAVEAT), a);
     }
     *n = (struct notice){.receiver = to != NULL ? to->name : page->target,
                          .user = person != NULL ? &person->user : NULL,

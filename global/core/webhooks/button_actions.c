@@ -7,6 +7,8 @@
 #include "common/core/model/incident_actions.h"
 #include "common/core/notify/digest.h"
 #include "global/core/config/permissions.h"
+#include "global/core/firings/ack_coverage.h"
+#include "global/core/firings/message_subject.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/acknowledge.h"
@@ -289,6 +291,18 @@ static struct str describe(const struct global *g, const struct button_press *p,
     return buf_take(&b, a);
 }
 
+static struct str describe_unanswered(const struct global *g, const struct press_effect *e,
+                                      struct arena *a)
+{
+    struct unanswered_alerts all = {0};
+
+    if (e->incidents_n == 1)
+        return incident_unanswered_text(g, e->incidents[0], a);
+    for (size_t n = 0; n < e->incidents_n; n++)
+        all.n += ack_coverage_uncovered_count(e->incidents[n]);
+    return unanswered_text(all, a);
+}
+
 struct digest_members button_incidents(const struct global *g, struct str subject, struct arena *a)
 {
     struct digest_members ret = {.v = ARENA_NEW(a, struct incident *)};
@@ -332,6 +346,8 @@ struct press_effect button_press_apply(struct global *g, const struct button_pre
     while (ret.result < PRESS_RESOLVED && t.counts[ret.result] == 0)
         ret.result++;
     ret.text = describe(g, p, &t, ret.result, all.n + all.missing, out_arena(out));
+    ret.text =
+        sentences_join(ret.text, describe_unanswered(g, &ret, out_arena(out)), out_arena(out));
     ret.is_complete = ret.incidents_n + t.counts[PRESS_RESOLVED] == all.n + all.missing;
     ret.escalation = t.escalation;
     return ret;

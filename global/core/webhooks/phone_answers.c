@@ -30,6 +30,8 @@ struct str phone_describe_ack(const struct global *g, const struct incident *i,
     const struct ack *snooze =
         i != NULL && outcome != WRITE_NOT_STORED ? ack_announced_snooze(i) : NULL;
     const char *more = "", *snoozed = "";
+    struct arena *a = out_arena(out);
+    struct str text;
 
     if (outcome == WRITE_NOT_STORED)
         more = NOT_SAVED;
@@ -45,23 +47,30 @@ struct str phone_describe_ack(const struct global *g, const struct incident *i,
                             STR_ARG(snooze_end_text(g, snooze, by, out_arena(out))))
                       .p;
     }
-    return arena_fmt(out_arena(out), "%s: %s.%s%s",
-                     outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
-                     i != NULL ? title_of(i, out) : "the incident", snoozed, more);
+    text =
+        arena_fmt(a, "%s: %s.", outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
+                  i != NULL ? title_of(i, out) : "the incident");
+    if (i != NULL && outcome != WRITE_NOT_STORED)
+        text = sentences_join(text, incident_unanswered_text(g, i, a), a);
+    return arena_fmt(a, STR_FMT "%s%s", STR_ARG(text), snoozed, more);
 }
 
 struct str phone_describe_acks(const struct ack_counts *c, enum write_outcome outcome,
                                struct arena *a)
 {
     uint64_t handled = c->already_acknowledged + c->resolved;
+    struct str unanswered =
+        unanswered_text((struct unanswered_alerts){.n = c->unanswered_alerts}, a);
     struct buf b = BUF_EMPTY;
 
     if (outcome == WRITE_NOT_STORED)
         return STR("Not acknowledged." NOT_SAVED);
-    if (c->acknowledged == 0 && c->missing == 0 && c->skipped == 0)
+    if (c->acknowledged == 0 && c->missing == 0 && c->skipped == 0 && unanswered.n == 0)
         return STR("These incidents are already acknowledged or resolved. No action is needed.");
     buf_add_fmt(&b, "Acknowledged %lu incident%s.", c->acknowledged,
                 c->acknowledged == 1 ? "" : "s");
+    if (unanswered.n > 0)
+        buf_add_fmt(&b, " " STR_FMT, STR_ARG(unanswered));
     if (handled > 0)
         buf_add_fmt(&b, " %lu %s already acknowledged or resolved.", handled,
                     handled == 1 ? "was" : "were");
@@ -108,7 +117,9 @@ static struct str obstacle(const struct global *g, const struct phone_answer *a,
     if (!incident_accepts_answers(g, i))
         return arena_fmt(arena, "%s is already resolved. No action is needed.", title_of(i, out));
     if (a->snooze == NULL && !incident_awaits_ack(g, i, a->message.user))
-        return arena_fmt(arena, "%s was already acknowledged by %s.", title_of(i, out), who);
+        return sentences_join(
+            arena_fmt(arena, "%s was already acknowledged by %s.", title_of(i, out), who),
+            incident_unanswered_text(g, i, arena), arena);
     if (outdated != NULL && !a->names_incident)
         return arena_fmt(arena,
                          "Not acknowledged: %s %s after your page. Use the link or the web "

@@ -134,7 +134,7 @@ def test_a_late_reply_does_not_acknowledge_a_newer_standby_page(c):
     late, code = c.code("sub", "DiskFull"), c.code("sub", "DiskFull", 1)
     assert late != code
     c.exchange("sub", f"{code} snooze until 09:00", "Use a duration")
-    c.exchange("sub", f"{code} snooze 2s", "Snoozed for 2s")
+    c.exchange("sub", f"{code} snooze 2s", "Snoozed for 2s. The snooze ends if the incident resolves.")
     c.code("sub", "DiskFull", len(c.codes("sub", "DiskFull")))
     c.wait_for_state(EDGES, "DiskFull", "triggered")
     for reply in (f"{code} snooze 2s", late):

@@ -1,2 +1,3 @@
 tocsin_pytest(gateway_contacts)
 tocsin_pytest(gateway_texts)
+tocsin_pytest(confirmations)

@@ -52,6 +52,21 @@ static void one_edge_sends_the_digest_and_its_peer_acknowledges_it(void **state)
     teardown(&w);
 }
 
+static void the_confirmation_counts_an_alert_that_joined_after_the_digest(void **state UNUSED)
+{
+    struct world w;
+    char path[64];
+
+    start_storm(&w);
+    assert_paged(&w, 60 * MS_PER_S, "sms@0 ");
+    digest_path(&w, "/ack", path);
+    fire(&w, "B\",\"instance\":\"db2", true);
+    run(&w, 2 * MS_PER_S);
+    assert_contains(request_as(&w, 0, "bob", "POST", path, "")->body.p,
+                    "1 alert is still unacknowledged.");
+    teardown(&w);
+}
+
 static void the_peer_sends_the_queued_pages_of_a_failed_edge(void **state)
 {
     struct world w;
@@ -151,6 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_edge_sends_the_digest_and_its_peer_acknowledges_it),
+        cmocka_unit_test(the_confirmation_counts_an_alert_that_joined_after_the_digest),
         cmocka_unit_test(the_peer_sends_the_queued_pages_of_a_failed_edge),
         cmocka_unit_test(a_bulk_acknowledgement_cancels_the_queued_pages),
         cmocka_unit_test(a_digest_names_new_incidents_first),

@@ -226,6 +226,20 @@ static void a_digest_button_acts_on_exactly_its_incidents(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_digest_button_counts_the_alerts_that_joined_later(void **state UNUSED)
+{
+    struct world w;
+    struct token t;
+
+    start_paged(&w, CONFIG);
+    fire(&w, 2, 4);
+    run(&w, 61 * MS_PER_S);
+    t = latest_token(&w);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .fp = 5, .episode = 5, .name = "A2");
+    assert_answer(&w, press(&w, ANN, 'a', t), 200, "4 incidents. 1 alert is still unacknowledged.");
+    world_clear(&w);
+}
+
 static void a_press_is_answered_without_the_disk_or_the_site(void **state UNUSED)
 {
     for (int node = 0; node < 2; node++) {
@@ -437,6 +451,7 @@ int main(void)
         cmocka_unit_test(a_message_escalates_once),
         cmocka_unit_test(a_replay_does_not_extend_a_snooze),
         cmocka_unit_test(a_digest_button_acts_on_exactly_its_incidents),
+        cmocka_unit_test(a_digest_button_counts_the_alerts_that_joined_later),
         cmocka_unit_test(a_press_is_answered_without_the_disk_or_the_site),
         cmocka_unit_test(a_failed_commit_is_reported_and_waiting_presses_are_limited),
         cmocka_unit_test(no_buttons_are_sent_if_presses_are_not_accepted),

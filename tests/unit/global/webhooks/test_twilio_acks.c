@@ -138,13 +138,15 @@ static void the_response_explains_why_nothing_was_acknowledged(void **state)
 static void a_reply_needs_an_id_if_several_incidents_are_open(void **state)
 {
     struct world w;
-    char id[9];
+    char id[9], instruction[64];
 
     (void)state;
     setup(&w);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
+    (void)snprintf(instruction, sizeof(instruction), "Reply+%s+to+acknowledge.", id);
+    assert_non_null(strstr(w.sent.v[2].body, instruction));
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "You have 2 unacknowledged incidents.");
     assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, id);
     assert_false(incident_acked(newest(&w)));
