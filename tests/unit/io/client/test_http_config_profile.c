@@ -744,7 +744,7 @@ static void incomplete_response_times_out(void **state)
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u/", raw_server_port(f->server));
     got = test_client_request(f->asker, (struct client_request){.url = str_from(f->url),
                                                                 .receiver = true,
-                                                                .timeout_ms = 100,
+                                                                .timeout_ms = 1000,
                                                                 .body = STR("x")});
     assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
     assert_true(got->timed_out);

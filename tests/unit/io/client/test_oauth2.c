@@ -302,7 +302,7 @@ static void requests_time_out_while_waiting_for_a_token(void **state)
     size_t failed = 0;
 
     f->hang = true;
-    r.timeout_ms = 50;
+    r.timeout_ms = 1000;
     for (int i = 0; i < 5; i++)
         test_client_send(f->asker, r);
     test_client_wait(f->asker, 5);

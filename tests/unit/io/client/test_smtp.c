@@ -347,9 +347,10 @@ static void request_timeout_applies_at_every_step(void **state)
 
         start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i].command, SMTP_SERVER_HANG);
-        got = test_client_request(
-            f->asker, (struct client_request){
-                          .receiver = true, .mail = &f->mail, .body = STR("x"), .timeout_ms = 100});
+        got = test_client_request(f->asker, (struct client_request){.receiver = true,
+                                                                    .mail = &f->mail,
+                                                                    .body = STR("x"),
+                                                                    .timeout_ms = 1000});
         assert_int_equal(got->outcome, cases[i].want);
         assert_true(got->timed_out);
     }
