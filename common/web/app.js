@@ -272,7 +272,8 @@ async function refresh() {
     markIfStale();
     const failed = !isCurrent() && !main.classList.contains("navigating");
     if (failed || findRoute(parseFragment(location.hash)).refreshes !== false) await load();
-    else await presence.check().then(onResponse).then(updateNode, showLoadError);
+    // An error may replace the view during the check, and onResponse would remove its text.
+    else await presence.check().then(() => isCurrent() && onResponse()).then(updateNode, showLoadError);
   }
   scheduleRefresh();
 }
