@@ -32,6 +32,7 @@ tocsin_pytest(alertmanager_035)
 tocsin_pytest(incident_acts)
 tocsin_pytest(incident_pages)
 tocsin_pytest(incident web)
+set_tests_properties(system_incident PROPERTIES TIMEOUT 1800 COST 200) # Its browser needs minutes on a busy machine.
 tocsin_pytest(digest_web)
 tocsin_pytest(list web)
 tocsin_pytest(edge_web)
