@@ -150,6 +150,7 @@ static struct engine *make_engine(struct daemon *d, void *arg)
                                .external_url = daemon_external_url(d),
                                .version = TOCSIN_VERSION,
                                .host = s->host,
+                               .storage_path = s->daemon.storage_path,
                                .zones = {.at = zoneinfo_at, .arg = s->zones},
                                .limits = global_limits_for((size_t)s->alerts_max),
                                .cluster = cluster_settings_options(&s->cluster, &s->self),

@@ -740,6 +740,7 @@ static void free_global(struct engine *e)
     global_config_unref(g->context.config);
     secret_files_free(g->context.files);
     free(g->context.host);
+    free(g->context.storage_path);
     VEC_CLEAR(&g->replies);
     free(g->context.external_url);
     free(g->context.version);
@@ -765,6 +766,7 @@ struct engine *global_new(const struct global_options *options)
     memcpy(g->context.name, node.p, node.n);
     g->context.external_url = xstrdup(options->external_url != NULL ? options->external_url : "");
     g->context.host = xstrdup(options->host != NULL ? options->host : "");
+    g->context.storage_path = xstrdup(options->storage_path != NULL ? options->storage_path : "");
     g->context.zones = options->zones;
     g->context.aws = options->aws;
     g->context.version = xstrdup(options->version != NULL ? options->version : "");

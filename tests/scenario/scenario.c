@@ -153,6 +153,8 @@ static void on_action(struct sim *s, struct sim_event *e)
         node_crash(s, &s->nodes[node]);
     else if (strcmp(w[0], "start") == 0 && node >= 0)
         node_start(s, &s->nodes[node]);
+    else if (strcmp(w[0], "disk") == 0 && node >= 0 && n == 3)
+        node_disk_state(s, &s->nodes[node], strcmp(w[2], "full") == 0 ? STORE_FULL : STORE_OK);
     else if ((strcmp(w[0], "ack") == 0 || strcmp(w[0], "unack") == 0) && node >= 0)
         act_on_last_incident(s, w[0], w[1]);
     else if (strcmp(w[0], "clock") == 0 && n == 3 && set_clocks(s, w[1], parse_offset(w[2])))

@@ -148,11 +148,15 @@ int64_t failover_next_ms(const struct edge_duty *d, int64_t now_ms)
                    next_announcement_ms(d));
 }
 
-/* Returns the first node before the holder that has been stable for long enough, or the holder. */
+/* Returns the replacement for a holder whose storage is failing, or else the first node before the
+ * holder that has been stable for long enough, or else the holder. */
 static size_t preferred_node(const struct edge_duty *d, int64_t now_ms)
 {
     size_t i = 0, holder = edge_duty_granted_index(d);
+    size_t healthier = edge_duty_healthier_node(d, holder, now_ms);
 
+    if (healthier < d->nodes_n)
+        return d->nodes[healthier].offers_short_lease ? healthier : holder;
     while (i < holder && !(edge_duty_is_usable(d, i) && d->nodes[i].offers_short_lease &&
                            now_ms >= d->nodes[i].stable_since_ms + FAILOVER_RETURN_MS))
         i++;
@@ -163,7 +167,7 @@ bool failover_wants_return(const struct edge_duty *d, int64_t now_ms)
 {
     size_t next = preferred_node(d, now_ms);
 
-    return next < edge_duty_granted_index(d) && failover_is_ready(d, now_ms) &&
+    return next != edge_duty_granted_index(d) && failover_is_ready(d, now_ms) &&
            !d->nodes[next].mirrors_lacking;
 }
 

@@ -43,7 +43,8 @@ enum failover_event failover_run(struct edge_duty *d, int64_t now_ms);
 int64_t failover_next_ms(const struct edge_duty *d, int64_t now_ms);
 
 /* Returns whether the next renewal should ask the holder to yield the duty, because an earlier node
- * in the configuration has been stable. All sites do this, so they end up with one paging node. */
+ * in the configuration has been stable or the holder's storage is failing. All sites do this, so
+ * they end up with one paging node. */
 bool failover_wants_return(const struct edge_duty *d, int64_t now_ms);
 /* Records that node `i` has yielded its lease. Returns whether the duty has moved. */
 bool failover_yielded(struct edge_duty *d, size_t i, int64_t now_ms);

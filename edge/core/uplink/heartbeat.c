@@ -202,20 +202,31 @@ static void measure_clock(const struct uplink *u, struct uplink_node *n, const s
     n->clock_mono_ms = now.mono_ms;
 }
 
+void heartbeat_note_storage(struct edge_duty_node *node, bool failing, struct out *out)
+{
+    if (failing && !node->storage_failing)
+        OUT_LOG(out, LOG_WARN, "duty",
+                "global node cannot write to its disk; preferring other nodes for paging duty",
+                KV("node", node->name));
+    node->storage_failing = failing;
+}
+
 static bool handle_response(struct uplink *u, struct uplink_node *n, const struct channel *sent,
                             struct json_object *o, struct now now, struct out *out)
 {
     struct edge_duty_token token;
     bool released = false, vacant = false, short_lease = false, connected = !n->known;
+    bool storage_failing = false;
 
     if (!parse_token(o, n, &token) ||
         JSON_GET(o, NULL, INTO("released", &released), INTO("vacant", &vacant),
-                 INTO("short_lease", &short_lease)) < 0)
+                 INTO("short_lease", &short_lease), INTO("storage_failing", &storage_failing)) < 0)
         return false;
     if (!lanes_position(u, n, sent, o, now, out))
         return false;
     if (n->echoed)
         edge_duty_confirmed(&u->duty, uplink_index(u, n), now.mono_ms);
+    heartbeat_note_storage(&u->duty.nodes[uplink_index(u, n)], storage_failing, out);
     edge_duty_answered(&u->duty, uplink_index(u, n), &token, released, now.mono_ms);
     edge_duty_set_vacant(&u->duty, uplink_index(u, n), vacant, now.mono_ms);
     u->duty.nodes[uplink_index(u, n)].offers_short_lease = short_lease;

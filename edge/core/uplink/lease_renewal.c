@@ -1,6 +1,7 @@
 #include "edge/core/uplink/lease_renewal.h"
 
 #include "edge/core/uplink/fast_failover.h"
+#include "edge/core/uplink/heartbeat.h"
 #include "edge/core/uplink/uplink_internal.h"
 
 int64_t renewal_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
@@ -34,9 +35,9 @@ void renewal_delivered(struct uplink *u, struct uplink_node *n, const struct cha
                        const struct engine_delivery *d, struct now now, struct out *out)
 {
     size_t i = uplink_index(u, n);
-    const struct edge_duty_node *node = &u->duty.nodes[i];
+    struct edge_duty_node *node = &u->duty.nodes[i];
     int64_t token_mono_ms = -1;
-    bool yielded = false;
+    bool yielded = false, storage_failing = false;
     const struct json_view *o;
 
     /* A time from before the node's restart must not be combined with its new boot ID. */
@@ -44,9 +45,11 @@ void renewal_delivered(struct uplink *u, struct uplink_node *n, const struct cha
         return;
     o = uplink_answer_view(u, n, d->body, out);
     if (o == NULL ||
-        JSON_GET(o, NULL, INTO("mono_ms", &token_mono_ms), INTO("yielded", &yielded)) < 0 ||
+        JSON_GET(o, NULL, INTO("mono_ms", &token_mono_ms), INTO("yielded", &yielded),
+                 INTO("storage_failing", &storage_failing)) < 0 ||
         token_mono_ms < 0)
         return;
+    heartbeat_note_storage(node, storage_failing, out);
     failover_renewed(&u->duty, i, token_mono_ms, now.mono_ms);
     if (yielded && failover_yielded(&u->duty, i, now.mono_ms))
         OUT_LOG(out, LOG_INFO, "duty", "returning paging duty to the preferred global node",

@@ -69,7 +69,8 @@ void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_to
         node->answers_since_ms = now_ms; /* a single lost heartbeat does not reset this time */
     if (node->has_token && strcmp(node->token.boot, token->boot) != 0)
         node->boot_at_ms = now_ms;
-    if (!node->responding || node->released || node->left_behind || node->boot_at_ms == now_ms)
+    if (!node->responding || node->released || node->left_behind || node->storage_failing ||
+        node->boot_at_ms == now_ms)
         node->stable_since_ms = now_ms;
     node->responding = true;
     node->released = false;
@@ -162,6 +163,35 @@ static int64_t may_replace_at(const struct edge_duty *d, size_t i)
     return d->nodes[i].answers_since_ms; /* there is no previous holder to wait for */
 }
 
+size_t edge_duty_healthier_node(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    if (i == d->nodes_n || !d->nodes[i].storage_failing)
+        return d->nodes_n;
+    for (size_t k = 0; k < d->nodes_n; k++) {
+        if (edge_duty_is_usable(d, k) && !d->nodes[k].storage_failing &&
+            now_ms >= may_replace_at(d, k))
+            return k;
+    }
+    return d->nodes_n;
+}
+
+/* Returns whether node `i` gets no further lease because its storage is failing. Short leases
+ * continue until the holder yields (fast_failover.h), which leaves no gap between the terms. */
+static bool is_passed_over(const struct edge_duty *d, size_t i, int64_t now_ms)
+{
+    size_t next = edge_duty_healthier_node(d, i, now_ms);
+
+    return next < d->nodes_n && !(is_granted(d, i) && d->last_grant == GRANT_SHORT &&
+                                  now_ms < d->own_until_ms && d->nodes[next].offers_short_lease);
+}
+
+static size_t find_eligible(const struct edge_duty *d, const char *name, int64_t now_ms)
+{
+    size_t i = find_usable(d, name);
+
+    return is_passed_over(d, i, now_ms) ? d->nodes_n : i;
+}
+
 /* Returns the index of the node that the lowest-named other edge considers the holder, according to
  * the global nodes, or `nodes_n` if there is no such node to follow.
  *
@@ -176,14 +206,14 @@ static size_t find_followed(const struct edge_duty *d, int64_t now_ms)
     if (d->last_message_ms != 0 && now_ms - d->last_message_ms < edge_duty_term_ms(d->lease_ms) &&
         strcmp(d->lowest.node, first) >= 0)
         return d->nodes_n;
-    return find_usable(d, d->lowest.holder);
+    return find_eligible(d, d->lowest.holder, now_ms);
 }
 
 /* All edges of the site must make the same choice, because otherwise two nodes would page. */
 size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
 {
     size_t followed = find_followed(d, now_ms);
-    size_t held = find_usable(d, d->granted);
+    size_t held = find_eligible(d, d->granted, now_ms);
 
     /* If another edge has a lower name, follow its choice. */
     if (followed < d->nodes_n && d->self[0] != '\0' && strcmp(d->lowest.node, d->self) < 0)
@@ -196,7 +226,8 @@ size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
         return followed;
     /* There is no usable holder, so choose the first responding node in configuration order. */
     for (size_t i = 0; i < d->nodes_n; i++) {
-        if (edge_duty_is_usable(d, i) && now_ms >= may_replace_at(d, i))
+        if (edge_duty_is_usable(d, i) && now_ms >= may_replace_at(d, i) &&
+            !is_passed_over(d, i, now_ms))
             return i;
     }
     return d->nodes_n;

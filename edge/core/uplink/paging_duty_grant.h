@@ -69,6 +69,7 @@ struct edge_duty_node {
     int64_t answers_since_ms;
     int64_t stable_since_ms; /* Since when the node has responded to every heartbeat. */
     bool released;
+    bool storage_failing; /* The node can page, but cannot store or replicate anything. */
     /* The node responds, but does not accept rows that another node already has. */
     bool left_behind;
     bool has_token;
@@ -209,6 +210,9 @@ int64_t edge_duty_lapses_ms(const struct edge_duty *d);
 size_t edge_duty_granted_index(const struct edge_duty *d);
 /* Returns whether node `i` is responding and could be granted the duty. */
 bool edge_duty_is_usable(const struct edge_duty *d, size_t i);
+/* Returns the usable node with working storage that should have the duty instead of node `i`, or
+ * `nodes_n` if the storage of node `i` works or there is no such node. */
+size_t edge_duty_healthier_node(const struct edge_duty *d, size_t i, int64_t now_ms);
 /* Returns whether any global node is responding and could be granted the duty. */
 bool edge_duty_has_usable_node(const struct edge_duty *d);
 

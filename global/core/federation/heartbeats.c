@@ -180,6 +180,7 @@ static void send_response(struct global *g, const struct engine_request *r, cons
              KV("edges", (uint64_t)stream_count(g)));
     json_put_flag(w, "vacant", duty_is_vacant(g, s));
     json_put_flag(w, "short_lease", duty_offers_short_lease(s));
+    json_put_flag(w, "storage_failing", node_storage_is_failing(g));
     ingest_put_kinds(w);
     put_streams(w, g, s);
     orphans_ask(g, s, w);

@@ -1,5 +1,6 @@
 #include "global/core/federation/renewals.h"
 
+#include "common/base/json/json_output.h"
 #include "common/core/api/response.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/incident/incident.h"
@@ -51,7 +52,10 @@ void renewal_request(struct global *g, const struct engine_request *r, struct ou
     }
     w = response_begin(out);
     json_put_i64(w, "mono_ms", node_now(g).mono_ms);
-    if (yield && !is_paging_for(g, s->site) && duty_yield(g, s, out)) {
+    json_put_flag(w, "storage_failing", node_storage_is_failing(g));
+    /* A node with failing storage cannot replicate its pages, so waiting for them is useless. */
+    if (yield && (node_storage_is_failing(g) || !is_paging_for(g, s->site)) &&
+        duty_yield(g, s, out)) {
         node_status_took_over(g);
         json_put_bool(w, "yielded", true);
     }

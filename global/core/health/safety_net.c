@@ -11,6 +11,7 @@
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
+#include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -68,6 +69,17 @@ void safety_net_free(struct global *g)
 static bool pages_no_one(const struct policy *p)
 {
     return p->steps_n == 1 && p->steps[0].wait && p->on_exhausted == EXHAUSTED_STOP;
+}
+
+/* Returns whether another node has paging duty, and failing storage at either node keeps its pages
+ * from being replicated. That node's own safety net applies. */
+static bool cannot_learn_of_pages(const struct global *g, const struct report *report)
+{
+    struct str holder = duty_possible_holder(g, report->stream);
+
+    return holder.n > 0 && !str_eq_c(holder, node_name(g)) &&
+           (node_storage_is_failing(g) || global_storage_is_failing(g, holder)) &&
+           duty_until_for_group(g, report->stream) == 0;
 }
 
 /* The report of a disconnected edge may be out of date, and the lost contact has its own alarms. */
@@ -242,7 +254,7 @@ static bool is_overdue(const struct global *g, struct report *report, bool had_a
     int64_t limit_ms;
 
     renew_wait(report);
-    if (!needs_page(g, report)) {
+    if (!needs_page(g, report) || cannot_learn_of_pages(g, report)) {
         w->waited_ms = w->allowed_ms = 0;
         return false;
     }

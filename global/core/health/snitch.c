@@ -36,7 +36,7 @@ static const char *unhealthy_reason(const struct global *g)
 {
     if (node_context(g)->stopping)
         return "stopping";
-    if (node_context(g)->failing || node_context(g)->health.store_failing)
+    if (node_storage_is_failing(g))
         return "database writes are failing";
     if (pages_all_integrations_down(g))
         return "all receivers are failing";

@@ -11,12 +11,16 @@
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/phone_opt_outs.h"
+#include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/resume_after_standby.h"
 
 #include <stdlib.h>
 
 #define OPT_OUT_ALERTNAME "TocsinContactUnreachable"
+#define STORE_ALERTNAME "TocsinStoreFailing"
+/* The edges move paging duty away from a node with failing storage within this time. */
+#define DUTY_MOVE_MS (3 * DUTY_LEASE_MS)
 #define MONITOR_REMOVED "the heartbeat monitor was removed from the configuration"
 
 static const struct dedup *find_key(const struct global *g, struct str key)
@@ -288,6 +292,47 @@ void incident_on_table_full(struct global *g, const char *what, bool full, struc
                                  "the node is accepting alert updates again", out);
 }
 
+/* ---- storage ---- */
+
+/* The node cannot store an acknowledgement of its own alarm, so a critical alarm pages every step
+ * of the policy. That is justified only if no other node takes over. */
+static bool is_storage_critical(const struct global *g, const struct incident *alarm)
+{
+    if (node_config(g)->nodes_n <= 1)
+        return true;
+    if (alarm == NULL || alarm->system == NULL || alarm->system->resolved)
+        return false;
+    return incident_severity(g, alarm) == SEVERITY_CRITICAL ||
+           (duty_count(g) > 0 && node_now(g).mono_ms >= alarm->begun_mono_ms + DUTY_MOVE_MS);
+}
+
+static void check_storage(struct global *g, struct out *out)
+{
+    const struct node_context *c = node_context(g);
+    struct arena *a = out_arena(out);
+    struct str key = arena_fmt(a, STORE_ALERTNAME "\xff%s", node_name(g));
+    const struct dedup *d = find_key(g, key);
+    bool critical = is_storage_critical(g, d != NULL ? d->last : NULL);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT(STORE_ALERTNAME)},
+                        {STR_INIT("node"), str_from(node_name(g))},
+                        {STR_INIT("severity"), critical ? STR("critical") : STR("warning")}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary =
+            arena_fmt(a,
+                      "Global node %s cannot write to the disk of %s on host %s (%lu MiB free). "
+                      "Free up space or repair the disk, but do not restart the node. %s",
+                      node_name(g), c->storage_path, c->host, c->health.free_bytes / MIB(1),
+                      critical ? "Until then, its pages cannot be acknowledged."
+                               : "Until then, use another global node."),
+        .resolved = !c->health.store_failing};
+
+    if (!alert.resolved || d != NULL)
+        (void)incident_update_system(g, key, &alert, STR("store-failing"),
+                                     arena_fmt(a, STORE_ALERTNAME " %s", node_name(g)),
+                                     "the node can write to its disk again", out);
+}
+
 /* ---- certificates ---- */
 
 /* Returns the summary for an expiring certificate, CA or CRL. It names the command-line flag
@@ -368,6 +413,7 @@ static void check_web_config(struct global *g, struct out *out)
 
 void incident_on_health(struct global *g, struct out *out)
 {
+    check_storage(g, out);
     check_web_config(g, out);
     check_certificate(g, "certificate", node_context(g)->health.cert_ends_wall_ms, out);
     check_certificate(g, "ca", node_context(g)->health.ca_ends_wall_ms, out);

@@ -41,6 +41,11 @@ void global_retire_config(struct global *g, struct global_config *c)
         *VEC_PUSH(&g->retired) = c;
 }
 
+bool node_storage_is_failing(const struct global *g)
+{
+    return g->context.failing || g->context.health.store_failing;
+}
+
 bool node_is_committing(const struct global *g, uint64_t txn)
 {
     return !g->context.failing && deferred_stored_txn(g->context.deferred) < txn;

@@ -25,7 +25,7 @@ struct node_context {
 
     /* Copied from `struct global_options`. */
     char name[IDENTITY_NAME_MAX + 1];
-    char *external_url, *version, *host;
+    char *external_url, *version, *host, *storage_path;
     struct template_zones zones;
     const struct aws_environment *aws;
     struct global_limits limits;
@@ -224,3 +224,5 @@ bool node_is_committing(const struct global *g, uint64_t txn);
 uint64_t node_next_txn(const struct global *g);
 /* Sets `crashed`. Call it when a mirror shows that this node has lost an earlier database. */
 void node_note_crash(struct global *g);
+/* Returns whether writes to the database fail or hang. */
+bool node_storage_is_failing(const struct global *g);

@@ -20,6 +20,7 @@ struct global_options {       /* global_new copies these options. */
     const char *external_url; /* Public URL of the web listener, used in links and 421 responses. */
     const char *version;
     const char *host;            /* This machine's host name, used in Message-Id headers. */
+    const char *storage_path;    /* The directory of the database, for TocsinStoreFailing. */
     struct template_zones zones; /* The time zone database. Without it, every location is UTC. */
     const struct aws_environment *aws; /* May be NULL. Otherwise it must outlive the engine. */
     struct global_limits limits;

@@ -86,16 +86,23 @@ static bool add_group_candidates(const struct global *g, const struct stream *of
 
 /* M7: nodes that are in contact know the same alerts and leases, so they choose the same node. The
  * candidates are the holders of paging duty where the incident is firing. For an incident without
- * alerts, they are all live nodes. */
+ * alerts, they are all live nodes, preferably those that can store an acknowledgement. */
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner)
 {
-    struct choice c = {.incident = incident_id(i)};
+    struct choice c = {.incident = incident_id(i)}, healthy = c;
     bool self = i->system != NULL;
 
     for (size_t n = 0; self && !system_alert_local(i->system) && n < node_config(g)->nodes_n; n++) {
-        if (global_peer_alive(g, node_config(g)->nodes[n].name))
-            add_candidate(&c, node_config(g)->nodes[n].name);
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (!global_peer_alive(g, name))
+            continue;
+        add_candidate(&c, name);
+        if (!global_storage_is_failing(g, name))
+            add_candidate(&healthy, name);
     }
+    if (self && !node_storage_is_failing(g))
+        add_candidate(&healthy, str_from(node_name(g)));
     VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         for (const struct report *report = NULL;
              (report = next_group_to_page(first, report)) != NULL;)
@@ -103,6 +110,8 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     }
     if (self) {
         add_candidate(&c, str_from(node_name(g)));
+        if (healthy.winner.n > 0)
+            c = healthy;
         add_candidate(&c, unrelayed_firing_peer(g, i));
         if (unrelayed_peer_cannot_name(g, i, c.winner))
             c.winner = str_from(node_name(g));

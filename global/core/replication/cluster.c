@@ -78,6 +78,16 @@ bool global_peer_alive(const struct global *g, struct str name)
     return global_cluster_liveness(g, name) == CLUSTER_NODE_ALIVE || peer_heard_lately(g, name);
 }
 
+bool global_storage_is_failing(const struct global *g, struct str name)
+{
+    const struct cluster_node *n = node_find(g, name);
+
+    if (str_eq_c(name, node_name(g)))
+        return node_storage_is_failing(g);
+    return n != NULL && n->storage_failing &&
+           global_cluster_liveness(g, name) == CLUSTER_NODE_ALIVE;
+}
+
 bool global_cluster_is_partitioned(const struct global *g)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {

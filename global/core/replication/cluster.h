@@ -55,6 +55,8 @@ enum cluster_liveness global_cluster_liveness(const struct global *g, struct str
 /* Returns whether another global node is alive according to the cluster, or has responded to any
  * edge within PEER_ALIVE_MS. */
 bool global_peer_alive(const struct global *g, struct str name);
+/* Returns whether the storage of this node or of a live peer in the cluster is failing. */
+bool global_storage_is_failing(const struct global *g, struct str name);
 /* Returns whether the node is dead according to the cluster and has not responded to any edge for
  * PEER_ALIVE_MS. There is no need to wait for such a node. The cluster's view alone is not enough,
  * because two nodes that are partitioned from each other may both still reach the edges. */

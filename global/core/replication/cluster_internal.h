@@ -32,7 +32,8 @@ struct cluster_node { /* Another global node, as described by its own messages. 
      * (epoch, upto). The node is either ahead or has lost data. */
     bool needs_request;
     int64_t request_mono_ms; /* Earliest time for the next request to the node. */
-    bool gone;               /* Cached result of global_node_gone. */
+    bool storage_failing;
+    bool gone; /* Cached result of global_node_gone. */
     /* The `since` value of the node's last answered request. A repeat of that request is ignored
      * until `answer_mono_ms`. */
     uint64_t answered_since;
@@ -51,6 +52,7 @@ struct global_cluster {
     } positions; /* The positions in the database. */
     /* This node's mirrors have been broadcast up to this epoch and version. */
     uint64_t sent_epoch, sent_ver;
+    bool sent_storage_failing;
     int64_t announce_mono_ms; /* When to announce this node's latest mirror version. */
     int64_t retry_mono_ms;
     int64_t check_mono_ms; /* When to check again which nodes are gone. */

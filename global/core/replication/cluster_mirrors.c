@@ -13,6 +13,8 @@
 /* Received mirrors take effect immediately and are already stored by their origin, so their commit
  * can wait for the versions that usually follow. */
 #define COMMIT_DELAY_MS 20
+/* In the `incident` field of a HAVE message, this means that newer mirrors cannot be committed. */
+#define STORAGE_FAILING "storage_failing"
 
 static struct cluster_message new_message(const struct global *g, enum cluster_message_kind kind)
 {
@@ -56,6 +58,8 @@ static struct cluster_message build_have_message(const struct global *g, uint64_
     struct cluster_message w = new_message(g, CLUSTER_MESSAGE_HAVE);
     struct buf mirrors CLEARED = BUF_EMPTY;
 
+    if (node_storage_is_failing(g))
+        w.incident = STR(STORAGE_FAILING);
     w.since = since;
     w.upto = upto > since && upto < w.last ? upto : w.last > since ? w.last : since;
     add_mirrors(g, &w, &mirrors);
@@ -87,6 +91,7 @@ static void send_changes(struct global *g, bool changed)
                            0, &data);
     if (broadcast(m, buf_str(&data))) {
         m->sent_epoch = mirrors_epoch(g);
+        m->sent_storage_failing = node_storage_is_failing(g);
         /* If some mirrors did not fit in the message, the other nodes will request them. */
         m->sent_ver = mirrors_sent_ver(g);
         m->count.messages_out++;
@@ -254,6 +259,7 @@ void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
                              const struct cluster_message *w, struct out *out)
 {
     node_modules(g)->cluster->count.messages_in++;
+    n->storage_failing = str_eq_c(w->incident, STORAGE_FAILING);
     if (!receive_mirrors(g, w, out)) {
         node_modules(g)->cluster->count.rejected[CLUSTER_REJECTED_FULL]++;
         n->needs_request = true;
@@ -294,7 +300,8 @@ int64_t cluster_mirrors_send(struct global *g)
 {
     struct global_cluster *m = node_modules(g)->cluster;
     int64_t now = node_now(g).mono_ms;
-    bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver;
+    bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver ||
+                   node_storage_is_failing(g) != m->sent_storage_failing;
     bool may_send = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
 
     /* This node is alone. A node that joins later receives an announcement and requests what it

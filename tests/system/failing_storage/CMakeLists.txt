@@ -1,0 +1,1 @@
+tocsin_pytest(storage_failover)
