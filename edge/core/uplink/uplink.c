@@ -667,6 +667,12 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
                     KV("node", d->name), KV("cursor", u->nodes[i]->cursor),
                     KV("high", spool_high(u->spool)));
         d->left_behind = behind;
+        /* A node with failing storage applies these records, but can never confirm them. Once it
+         * has had the time to receive them, waiting longer would only leave the site without duty.
+         */
+        if (d->storage_failing &&
+            now.mono_ms >= max_i64(d->answers_since_ms, d->boot_at_ms) + DUTY_GATE_WAIT_MS)
+            d->mirrors_lacking = false;
     }
     run_fast_failover(u, now, out);
     choice = edge_duty_choice(&u->duty, now.mono_ms);

@@ -446,6 +446,13 @@ struct str node_lacking(const struct global *g, enum capability feature)
     return STR_EMPTY;
 }
 
+/* A node with failing storage cannot publish that it has lost paging duty. */
+static bool is_current(const struct global *g, const struct node_status *f)
+{
+    return global_peer_alive(g, str_from(f->name)) &&
+           !global_storage_is_failing(g, str_from(f->name));
+}
+
 const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,
                                                    const struct node_status *after)
 {
@@ -456,7 +463,7 @@ const struct node_status *node_status_next_on_duty(const struct global *g, struc
         return NULL;
     (void)snprintf(needle, sizeof(needle), "\n" STR_FMT "\n", STR_ARG(site));
     for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {
-        if (strstr(f->duty, needle) != NULL && global_peer_alive(g, str_from(f->name)))
+        if (strstr(f->duty, needle) != NULL && is_current(g, f))
             return f;
     }
     return NULL;

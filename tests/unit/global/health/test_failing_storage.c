@@ -99,6 +99,25 @@ static void the_healthy_node_pages_incidents_without_alerts(void **state)
     }
 }
 
+static void the_last_status_of_a_failing_node_does_not_hide_a_site_outage(void **state)
+{
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
+    const struct incident *i;
+
+    (void)state;
+    pair_grant_duty(p);
+    pair_run(p, 15 * MS_PER_S);
+    fill_disk(&p->v[0]);
+    pair_run(p, 20 * MS_PER_S);
+    heartbeat_with_holder(&p->v[0], fra_e1, UUID_A, "g2", "");
+    heartbeat_with_holder(&p->v[1], fra_e1, UUID_A, "g2", "");
+    PAIR_SEND_ALERT(p, .seq = 1);
+    i = newest(&p->v[1]);
+    pair_run(p, 2 * MS_PER_MIN);
+    assert_int_equal(pager_role(global_of_world(&p->v[1]), i), PAGER_SELF);
+    pair_free(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -106,6 +125,7 @@ int main(void)
         cmocka_unit_test(the_alarm_pages_again_if_no_peer_takes_over),
         cmocka_unit_test(pages_that_cannot_be_replicated_raise_no_alarm),
         cmocka_unit_test(the_healthy_node_pages_incidents_without_alerts),
+        cmocka_unit_test(the_last_status_of_a_failing_node_does_not_hide_a_site_outage),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
