@@ -218,6 +218,17 @@ static void add_ack(struct json_object *line, struct buf *b)
     buf_add_str(b, STR(", which stopped the escalation."));
 }
 
+static void add_forced_resolve(const struct firing *f, struct buf *b)
+{
+    struct json_object *line = firing_last(f, "resolved");
+
+    if (line != NULL && f->resolved_ms == 0 && am_text_of(line, "user").n > 0)
+        buf_add_fmt(b,
+                    " %s resolved the incident manually at %s, so the alert pages again only after "
+                    "it resolves and fires again.",
+                    am_text_of(line, "user").p, history_line_time(line).p);
+}
+
 static void add_incident(const struct firing *f, struct buf *b)
 {
     struct str team = STR_EMPTY;
@@ -284,6 +295,16 @@ static bool incident_has_field(const struct explain_context *s, const struct fir
 
     get_incident(s, f, &response);
     return json_object_object_get_ex(response.json, name, NULL);
+}
+
+/* An acknowledgement in the history is not enough, because the incident may have been resolved
+ * since, or may be paging for a new alert. */
+static bool can_unacknowledge(const struct explain_context *s, const struct firing *f)
+{
+    struct cli_response response CLEARED_RESPONSE = {0};
+
+    get_incident(s, f, &response);
+    return str_eq_c(am_text_of(response.json, "state"), "acknowledged");
 }
 
 /* Returns the name of a global node whose history is missing, or "". Only the node that sent a page
@@ -531,8 +552,9 @@ static bool explain_incident(const struct explain_context *s, const struct firin
             buf_add_fmt(b, " The escalation is paused because " STR_FMT ".",
                         STR_ARG(buf_str(&suppression)));
     }
+    add_forced_resolve(f, b);
     add_incident(f, b);
-    if (suppression.n == 0 && f->resolved_ms == 0 && ack != NULL)
+    if (suppression.n == 0 && f->resolved_ms == 0 && ack != NULL && can_unacknowledge(s, f))
         buf_add_fmt(hint, "To resume paging, run: tocsinctl incidents unack " STR_FMT,
                     STR_ARG(str_sub(f->incident, 0, SHORT_ID_N)));
     else if (suppression.n == 0 && vacant_site.n > 0 && hint->n == 0)
