@@ -1,6 +1,7 @@
 #include "global/core/mirror_kinds.h"
 
 #include "global/core/access/sessions.h"
+#include "global/core/handover/daily_receipts.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/incident_mirror.h"
@@ -22,6 +23,7 @@ const struct mirror_kind *const mirror_kinds[] = {
     &action_mirror_kind,
     &timeline_mirror_kind,
     &logouts_mirror_kind,
+    &daily_receipts_mirror_kind,
     /* This entry must be last, because its empty prefix matches every name. */
     &incident_mirror_kind,
     NULL,

@@ -490,6 +490,7 @@ static void describe_settings(struct builder *b, const struct global_config *c)
     show_duration(b, "retention", c->retention_ms);
     show(b, "time_zone", c->time_zone);
     show_duration(b, "shift_notices.reminder", c->shift_notices.reminder_ms);
+    show(b, "shift_notices.daily", c->shift_notices.daily);
     show(b, "shift_notices.handover", c->shift_notices.handover ? STR("true") : STR("false"));
     for (size_t i = 0; i < c->nodes_n; i++)
         buf_add_fmt(&b->value, STR_FMT " " STR_FMT "\n", STR_ARG(c->nodes[i].name),

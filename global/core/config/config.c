@@ -116,8 +116,8 @@ static const struct config_field fields[] = {
              "its last roster, so use an entry with only `sites` to erase it.",
              .max = ROSTER_ENTRIES_MAX, .section = &roster_section),
     KEY(shift_notices, SECTION,
-        "Reminders before shifts, and handover summaries when shifts start. Both are off by "
-        "default.",
+        "Reminders before shifts, handover summaries when shifts start, and a daily notice about "
+        "answered alerts that are still firing. All are off by default.",
         .section = &shift_notices_section),
     KEY_LIST(escalation_policies, policies, SECTIONS,
              "Escalation policies, which determine who is paged for an incident and in what order.",

@@ -1,9 +1,12 @@
 #include "global/core/handover/open_incidents.h"
 
+#include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/firings/message_subject.h"
+#include "global/core/handover/answered_alerts.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
@@ -15,19 +18,19 @@
 
 static bool is_more_urgent(const struct listed_incident *a, const struct listed_incident *b)
 {
-    return a->severity != b->severity ? a->severity > b->severity
-                                      : !a->acknowledged && b->acknowledged;
+    return a->severity != b->severity ? a->severity > b->severity : !a->answered && b->answered;
 }
 
-/* Incidents must be added from the oldest to the newest. */
-static void add(const struct global *g, struct open_incidents *o, const struct incident *i)
+void open_incidents_add(const struct global *g, struct open_incidents *o, const struct incident *i)
 {
-    struct listed_incident new = {i, incident_severity(g, i), incident_acked(i)};
+    struct listed_incident new = {i, incident_severity(g, i),
+                                  incident_acked(i) || i->facts.resolved};
     size_t at = o->listed_n;
 
     o->only_team = o->n == 0 || o->only_team == i->team ? i->team : NULL;
     o->n++;
-    o->unacknowledged += !new.acknowledged;
+    o->unacknowledged += !new.answered;
+    o->forced += i->facts.resolved;
     if (o->listed_n < HANDOVER_LISTED_MAX)
         o->listed_n++;
     for (; at > 0 && is_more_urgent(&new, &o->listed[at - 1]); at--) {
@@ -40,17 +43,17 @@ static void add(const struct global *g, struct open_incidents *o, const struct i
 
 void open_incidents_collect(const struct global *g, struct open_incidents *v, size_t n)
 {
-    for (const struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         /* `wakes` is not needed here, and setting it in advance skips its computation. */
         struct reach reach = {.wakes = true};
 
-        if (i->facts.resolved)
+        if (i->facts.resolved && answered_alerts_age_ms(g, i) < 0)
             continue;
         reach_add_policy(&reach, i->team);
         VEC_EACH (&reach.schedules, const struct schedule *, s) {
             for (size_t k = 0; k < n; k++) {
                 if (v[k].schedule == *s)
-                    add(g, &v[k], i);
+                    open_incidents_add(g, &v[k], i);
             }
         }
         reach_clear(&reach);
@@ -61,10 +64,34 @@ void open_incidents_collect(const struct global *g, struct open_incidents *v, si
 
 struct str open_incidents_count(const struct open_incidents *o, struct arena *a)
 {
-    if (o->n == 0)
-        return STR("no open incidents");
-    return arena_fmt(a, "%zu open incident%s, %zu unacknowledged", o->n, o->n == 1 ? "" : "s",
-                     o->unacknowledged);
+    size_t open = o->n - o->forced;
+    struct buf b = BUF_EMPTY;
+
+    if (open == 0)
+        buf_add_str(&b, STR("no open incidents"));
+    else
+        buf_add_fmt(&b, "%zu open incident%s, %zu unacknowledged", open, open == 1 ? "" : "s",
+                    o->unacknowledged);
+    if (o->forced > 0)
+        buf_add_fmt(&b, ", %zu resolved but still firing", o->forced);
+    return buf_take(&b, a);
+}
+
+/* A resolved incident is not in the list that the message links to, so its ID is included. */
+static void add_state(const struct global *g, struct buf *b, const struct incident *i)
+{
+    int64_t hours = answered_alerts_age_ms(g, i) / MS_PER_H;
+
+    if (i->facts.resolved)
+        buf_add_fmt(b, "incident %.8s resolved manually", i->id);
+    else if (incident_acked(i) && ack_announced_snooze(i) != NULL)
+        buf_add_str(b, STR("snoozed"));
+    else
+        buf_add_str(b, str_from(incident_state(i)));
+    if (hours > 0) {
+        buf_add_str(b, STR(", firing for "));
+        duration_add(b, hours * MS_PER_H);
+    }
 }
 
 static void add_line(const struct global *g, struct buf *b, size_t number,
@@ -80,8 +107,17 @@ static void add_line(const struct global *g, struct buf *b, size_t number,
         buf_add_str(b, STR("suppressed, "));
     else if (l->severity != SEVERITY_NONE)
         buf_add_fmt(b, "%s, ", severity_name(l->severity));
-    buf_add_fmt(b, "%s, team " STR_FMT ")\n", incident_state(l->incident),
-                STR_ARG(l->incident->team->name));
+    add_state(g, b, l->incident);
+    buf_add_fmt(b, ", team " STR_FMT ")\n", STR_ARG(l->incident->team->name));
+}
+
+struct str open_incidents_url(const struct global *g, const struct open_incidents *o,
+                              struct arena *a)
+{
+    struct str team = o->only_team != NULL ? o->only_team->name : STR_EMPTY;
+
+    return arena_fmt(a, STR_FMT "/#/incidents%s" STR_FMT, STR_ARG(link_base(g)),
+                     team.n > 0 ? "?team=" : "", STR_ARG(team));
 }
 
 struct str open_incidents_text(const struct global *g, const struct open_incidents *o,
@@ -95,8 +131,6 @@ struct str open_incidents_text(const struct global *g, const struct open_inciden
         add_line(g, &b, i + 1, &o->listed[i]);
     if (o->n > o->listed_n)
         buf_add_fmt(&b, "... and %zu more\n", o->n - o->listed_n);
-    buf_add_fmt(&b, STR_FMT "/#/incidents", STR_ARG(link_base(g)));
-    if (o->only_team != NULL)
-        buf_add_fmt(&b, "?team=" STR_FMT, STR_ARG(o->only_team->name));
+    buf_add_str(&b, open_incidents_url(g, o, a));
     return buf_take(&b, a);
 }

@@ -5,6 +5,7 @@
 #include "common/base/json/json_output.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
+#include "global/core/handover/daily_notices.h"
 #include "global/core/handover/open_incidents.h"
 #include "global/core/handover/shift_announcements.h"
 #include "global/core/node/node.h"
@@ -53,6 +54,7 @@ struct shift_notices {
     bool restored;          /* `latest` comes from the database and has not been used yet. */
     bool recheck;
     struct shift_announcements announcements;
+    struct daily_notices daily;
     bool overdue; /* The latest check was too late, and a warning has been logged. */
     uint64_t reminders, handovers, overdue_checks;
 };
@@ -460,6 +462,7 @@ int64_t shift_notices_run(struct global *g, struct out *out)
 
     if (node_context(g)->stopping)
         return wake;
+    wake = min_i64(wake, daily_notices_run(g, &node_modules(g)->shift_notices->daily, out));
     return min_i64(wake,
                    shift_announcements_run(g, &node_modules(g)->shift_notices->announcements, out));
 }
@@ -475,6 +478,9 @@ void shift_notices_metrics(const struct global *g, struct metrics *m)
     metrics_counter(m, "tocsin_global_shift_announcements_total",
                     "Total number of shift announcements that this node created.",
                     t->announcements.created);
+    metrics_counter(m, "tocsin_global_shift_daily_notices_total",
+                    "Total number of daily notices about answered alerts that this node created.",
+                    t->daily.created);
     metrics_counter(m, "tocsin_global_shift_notices_overdue_total",
                     "Total number of times that a schedule was checked too late to send its shift "
                     "notices.",

@@ -7,7 +7,8 @@
  * takes effect immediately. Every node checks every schedule, and one live node sends its notices
  * (user_notices.h).
  *
- * The same comparison finds the changes for shift_announcements.h.
+ * The same comparison finds the changes for shift_announcements.h. The module also runs
+ * daily_notices.h.
  *
  * A personal notice is not replicated, and is lost rather than repeated. A node stores the time of
  * the latest notice. After a restart, a single node sends the notices that it has just missed. A

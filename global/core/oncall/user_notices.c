@@ -85,9 +85,7 @@ static int rank_of(const struct user_rule *rule)
     return 1 + 2 * rule->low_urgency + !receiver_wakes(r);
 }
 
-/* Returns the person's least intrusive receiver, or NULL if all their receivers would keep the
- * notice open as a page or make a call. */
-static const struct receiver *quiet_receiver(const struct person *p)
+const struct receiver *user_notice_receiver(const struct person *p)
 {
     const struct user_rule *best = &p->rules[0];
 
@@ -107,7 +105,7 @@ static const struct receiver *urgent_receiver(const struct person *p)
         if (first == NULL || r->after_ms < first->after_ms)
             first = r;
     }
-    return first != NULL ? first->receiver : quiet_receiver(p);
+    return first != NULL ? first->receiver : user_notice_receiver(p);
 }
 
 /* ---- building notices ---- */
@@ -146,7 +144,7 @@ struct str user_notice_schedule_url(const struct global *g, struct str schedule,
 static struct str view_url(const struct global *g, const struct user_notice_content *t,
                            struct arena *a)
 {
-    if (t->reason == USER_NOTICE_ON_CALL)
+    if (t->reason == USER_NOTICE_ON_CALL && t->url.n == 0)
         return user_notice_schedule_url(g, t->schedule, a);
     if (t->reason == USER_NOTICE_SILENCE)
         return arena_fmt(a, STR_FMT "/#/silences", STR_ARG(web_url(g)));
@@ -227,7 +225,7 @@ static void send_to(struct global *g, const struct user_notice_content *t, const
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out)
 {
-    const struct receiver *to = t->is_urgent ? urgent_receiver(p) : quiet_receiver(p);
+    const struct receiver *to = t->is_urgent ? urgent_receiver(p) : user_notice_receiver(p);
 
     if (t->receiver != NULL)
         to = t->receiver;

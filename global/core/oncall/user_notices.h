@@ -41,7 +41,7 @@ struct user_notice_content {
     struct str comment;        /* A user's comment, or "" if there is none. */
     /* For USER_NOTICE_ON_CALL, the schedule to link to, or "" to link to all schedules. */
     struct str schedule;
-    struct str url; /* For the other reasons, the view to link to, or "" for the start view. */
+    struct str url; /* The view to link to, or "" for the default of the reason. */
     bool is_urgent; /* The user is waiting, so their first high-urgency rule is preferred. */
     const struct user_notice_tracker *tracker; /* May be NULL. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */
@@ -67,6 +67,9 @@ size_t user_notices_pending(const struct global *g);
 size_t user_notices_about(const struct global *g, struct str about);
 /* Returns the URL of the schedule's view, or of the list of schedules if the name is "". */
 struct str user_notice_schedule_url(const struct global *g, struct str schedule, struct arena *a);
+/* Returns the person's least intrusive receiver, or NULL if all their receivers would keep the
+ * notice open as a page or make a call. */
+const struct receiver *user_notice_receiver(const struct person *p);
 /* Sends a notice to the person `p` from this node. */
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out);

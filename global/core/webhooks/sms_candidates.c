@@ -8,6 +8,7 @@
 #include "common/core/sms/reply.h"
 #include "global/core/config/config.h"
 #include "global/core/firings/message_subject.h"
+#include "global/core/handover/daily_receipts.h"
 #include "global/core/incident/archive_keys.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
@@ -283,6 +284,20 @@ struct presumed_reply {
     bool is_delivered, has_command;
 };
 
+static bool got_daily_notice(const struct global *g, const struct recipients *c,
+                             int64_t since_wall_ms, struct arena *a)
+{
+    VEC_EACH (daily_receipts_texts(g), const struct daily_text, text) {
+        const struct receiver *r = target_receiver(node_config(g), str_from(text->target), NULL);
+
+        for (size_t n = 0; text->wall_ms >= since_wall_ms && r != NULL && n < r->n; n++) {
+            if (integration_texts_number(g, text->target, n, c, a))
+                return true;
+        }
+    }
+    return false;
+}
+
 static bool may_be_for_other_text(const struct global *g, const struct presumed_reply *r,
                                   const struct recipients *c, struct arena *a)
 {
@@ -308,6 +323,8 @@ static bool may_be_for_other_text(const struct global *g, const struct presumed_
             (other.page_ms > recent_ms && !was_acked_by(i, user, 0)))
             return true;
     }
+    if (got_daily_notice(g, c, r->has_command ? r->page_ms : min_i64(r->page_ms, recent_ms), a))
+        return true;
     return site_that_may_text(g) != NULL;
 }
 

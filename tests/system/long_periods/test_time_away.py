@@ -267,7 +267,7 @@ RECORDS = [
 EXEMPT = {
     "Only the node that it describes writes it.": ["file_hashes_mirror_kind", "node_status_mirror_kind", "PART_SOURCES"],
     "Its entries are never ended, and are deleted with their incident.": ["action_mirror_kind", "timeline_mirror_kind"],
-    "The newest version does not expire.": ["phone_mirror_kind", "PART_HEARTBEATS", "PART_DRILL"],
+    "The newest version does not expire.": ["phone_mirror_kind", "daily_receipts_mirror_kind", "PART_HEARTBEATS", "PART_DRILL"],
     "It expires by itself unless it is repeated.": ["PART_TURNS", "PART_DUTY", "PART_ALERTS", "PART_NFLOG"],
     "It applies only to the firings that it names.": ["PART_STANDBY"],
     "It only carries the mirror kinds.": ["PART_PEER_MIRRORS"],

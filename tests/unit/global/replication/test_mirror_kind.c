@@ -1,5 +1,6 @@
 /* The rules that apply to every kind of mirror. */
 #include "global/core/access/sessions.h"
+#include "global/core/handover/daily_receipts.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/incident_mirror.h"
@@ -145,6 +146,21 @@ static bool has_logout(struct world *w)
     return logouts->by_user != NULL;
 }
 
+static void add_daily_receipt(struct world *w)
+{
+    struct engine_input in = {.kind = ENGINE_CONFIG};
+
+    w->config_text = CONFIG "shift_notices: {daily: '22:14'}\n";
+    in.global_config = world_config(w);
+    world_step(w, &in);
+    advance_with_duty(w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+}
+
+static bool has_daily_receipt(struct world *w)
+{
+    return daily_receipts_done_ms(global_of_world(w)) != 0;
+}
+
 static const struct kind_case {
     const struct mirror_kind *kind;
     void (*add)(struct world *w);
@@ -160,6 +176,7 @@ static const struct kind_case {
     {&action_mirror_kind, add_note, has_note},
     {&timeline_mirror_kind, add_long_timeline, has_long_timeline},
     {&logouts_mirror_kind, add_logout, has_logout},
+    {&daily_receipts_mirror_kind, add_daily_receipt, has_daily_receipt},
     {&incident_mirror_kind, add_ack, has_ack},
 };
 
