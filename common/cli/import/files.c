@@ -74,6 +74,8 @@ static void add_placeholder_base(struct buf *b, const struct account *a)
 {
     buf_add_str(
         b, STR("# REVIEW: Copy the `globals` and `cluster` sections of your installation here.\n\n"
+               "# Each day, list the answered alerts that are still firing.\n"
+               "shift_notices: {daily: \"10:00\"}\n\n"
                "# REVIEW: These receivers cannot deliver pages until you enter your own accounts.\n"
                "receivers:\n"));
     for (enum import_method method = IMPORT_EMAIL; method < IMPORT_OTHER_METHOD; method++) {

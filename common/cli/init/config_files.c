@@ -167,7 +167,8 @@ static void add_people(struct buf *b, const struct plan *p)
                 "starts.\n"
                 "shift_notices:\n"
                 "  reminder: 1h\n"
-                "  handover: true\n",
+                "  handover: true\n"
+                "  daily: \"10:00\" # Each day, list the answered alerts that are still firing.\n",
                 contact_name(p), schedule_name(p), user);
 }
 

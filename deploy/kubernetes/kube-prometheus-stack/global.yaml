@@ -17,6 +17,7 @@ globalNode:
       - {name: root, members: [alice], escalation_policy: default, roles: {primary: alice}}
     escalation_policies:
       - {name: default, steps: [{notify: [{role: primary}], delay: 10m}]}
+    shift_notices: {daily: "10:00"} # Each day, list the answered alerts that are still firing.
     access:
       accounts: [grafana, reloader] # The logins at the edges that do not belong to people.
       grants: [{role: admin, team: root, users: [alice]}]
