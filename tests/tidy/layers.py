@@ -26,7 +26,7 @@ COMPONENTS = {
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
                     "subject template/text template/defaults template integrations integrations/services receivers roster route config "
                     "alerts group notify monitoring api api/overview sms access web")),
-    "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby drill relay standby_api health senders "
+    "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby handback drill relay standby_api health senders "
                            "sender_alerts api .")),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "
                              "incident firings paging inhibition rosters "

@@ -1,4 +1,4 @@
-#include "edge/core/standby/journal_upload.h"
+#include "edge/core/handback/journal_upload.h"
 
 #include "common/base/json/json.h"
 #include "edge/core/standby/pages.h"

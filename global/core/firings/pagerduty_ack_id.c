@@ -1,4 +1,4 @@
-#include "global/core/incident/pagerduty_ack_id.h"
+#include "global/core/firings/pagerduty_ack_id.h"
 
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"

@@ -1,4 +1,4 @@
-#include "global/core/paging/shift_watch.h"
+#include "global/core/handover/shift_watch.h"
 
 #include "common/base/hash.h"
 #include "common/base/vec.h"
