@@ -110,6 +110,8 @@ def test_the_first_two_lines_name_the_reason(tmp_path: Any) -> None:
         fire("Late", startsAt=ago(minutes=20), endsAt=ago(minutes=10))
         wait_for("notifications", 30, lambda: {"/team", "/spare", "/pager"} <= {row["path"] for row in receiver.rows}
                  and sum(row["path"] == "/team" for row in receiver.rows) >= 4)
+        wait_for("the responses of the site's receivers", 60,
+                 lambda: all("was notified at" in explain(name)[1] for name in ("Refused", "DiskFull", "SiteDown", "Mistyped")))
         fire("DiskFull", labels={"instance": "db2"})
         fire("Short", endsAt=ago(seconds=0))
         fire("SiteDown", endsAt=ago(seconds=0))
@@ -181,8 +183,8 @@ PEOPLE_YML = """\
 globals: @GLOBALS@
 receivers: [{name: pager, webhook_configs: [{url: "@RECEIVER@/pager"}]}, {name: push, webhook_configs: [{url: "@RECEIVER@/push"}]}]
 users:
-  - {name: ann, notify: [{receiver: push}, {receiver: push, after: 2s}]}
-  - {name: bob, notify: [{receiver: push}, {receiver: push, after: 2s}]}
+  - {name: ann, notify: [{receiver: push}, {receiver: push, after: 5s}]}
+  - {name: bob, notify: [{receiver: push}, {receiver: push, after: 5s}]}
 schedules: [{name: disks, time_zone: UTC, layers: [{users: [ann], start: "2026-01-05 09:00", every: 1w}]}]
 teams:
   - {name: root, escalation_policy: default}
@@ -196,7 +198,7 @@ escalation_policies:
 
 
 class Paging:
-    """One edge and one global node. Each user receives a page and, two seconds later, a reminder."""
+    """One edge and one global node. Each user receives a page and, five seconds later, a reminder."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster

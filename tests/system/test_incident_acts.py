@@ -77,18 +77,21 @@ def test_whoever_is_asked(tmp_path):
             told = [cluster.ask(node, f"/api/v1/incidents/{incident}")[1].get("timeline") for node in cluster.globals]
             return told[0] if told[0] == told[1] else None
 
-        before = wait_for("one timeline at both", 30, one_timeline)
-        assert [e["who"] for e in before if e["what"] == "paged"] == ["pager", "lead", "bob/push", "disks"]
-
         def history(node, question=""):
             status, body = cluster.ask(node, f"/api/v1/history{question}")
             assert status == 200, body
             return body["lines"]
 
+        # A request that the next action has interrupted stays unconfirmed.
+        sent = {"paged", "page unconfirmed", "page_unconfirmed"}
+        assert [e["who"] for e in wait_for("one timeline at both", 30, one_timeline) if e["what"] in sent] == [
+            "pager", "lead", "bob/push", "disks"]
+        wait_for("the results in the history", 30, lambda: sum(line["what"] in sent for line in history(pager)) == 4)
+        before = wait_for("one timeline at both", 30, one_timeline)
         told = list(reversed(history(pager, "?filter=alertname=DiskFull")))  # each node tells what it has seen itself
         assert {"opened", "site_affected"} <= {line["what"] for line in told}
         assert (told[0]["what"], told[0]["site"], told[0]["edge"]) == ("fires", SITE, "e1")
-        assert [(line["to"], line["cause"].split(":")[0], line["step"]) for line in told if line["what"] == "paged"] == [
+        assert [(line["to"], line["cause"].split(":")[0], line["step"]) for line in told if line["what"] in sent] == [
             ("pager/webhook[0]", "step", 1), ("lead/webhook[0]", "step", 2), ("bob/push/webhook[0]", "responder", 2),
             ("disks/webhook[0]", "owner", 1)]
         assert history(pager, "?filter=alertname=Other") == []

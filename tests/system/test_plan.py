@@ -290,7 +290,7 @@ schedules: [{name: sre, time_zone: UTC, layers: [{users: [alice]}]}]
 heartbeats: [{name: backup, every: 1d, labels: {team: storage}}]
 escalation_policies:
   - {name: slow, steps: [{notify: [{schedule: sre}], delay: 1h}, {notify: [{user: bob}], delay: 1d}]}
-  - {name: fast, steps: [{notify: [{user: bob}], delay: 1s}, {notify: [{receiver: room}], delay: 1d}]}
+  - {name: fast, steps: [{notify: [{user: bob}], delay: 5s}, {notify: [{receiver: room}], delay: 1d}]}
 teams:
   - {name: root, escalation_policy: slow, members: [nobody]}
   - {name: storage, owns: ['team="storage"'], members: [@USER@]}

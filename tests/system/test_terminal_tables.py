@@ -97,8 +97,9 @@ def tool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tool]:
         alert = {"labels": {"alertname": NAME, "severity": "critical", "team": "ストレージ"}, "annotations": {"description": COMMENT * 3},
                  "endsAt": "2100-01-01T00:00:00Z"}
         assert cluster.post_alerts(SITE, EDGE, [alert]) == 200
+        # The reload below cancels the last request, so two earlier ones are needed for a duplicate.
         wait_for("a page and a repeated notification", 30,
-                 lambda: receiver.pages() and sum(row["path"] == "/team" for row in receiver.rows) >= 2)
+                 lambda: receiver.pages() and sum(row["path"] == "/team" for row in receiver.rows) >= 3)
         cluster.write("alertmanager.yml", "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
         assert cluster.post_alerts(SITE, EDGE, [alert | {"labels": alert["labels"] | {"instance": "db2"}}]) == 200
         cluster.processes[f"{SITE}/{EDGE}"].send_signal(signal.SIGHUP)  # Stops the repeats, so that the tables stay the same.

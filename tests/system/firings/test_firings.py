@@ -85,7 +85,7 @@ def test_a_host_that_fails_again_pages_while_another_is_acknowledged(c: OnePhone
 
 @BOTH_TIERS
 def test_a_new_host_pages_after_the_policy_has_stopped(c: OnePhone, node: str) -> None:
-    c.launch({"steps": [{"notify": [{"user": "ann"}], "delay": "2s"}] * 2, "on_exhausted": "stop"})
+    c.launch({"steps": [{"notify": [{"user": "ann"}], "delay": "5s"}] * 2, "on_exhausted": "stop"})
     c.fire("a")
     c.page(2)
     wait_for("the end of the policy", PATIENCE_S, lambda: c.incidents("g1")[0].get("terminal"))

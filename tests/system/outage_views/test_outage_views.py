@@ -269,6 +269,7 @@ def test_standby_names_the_users_that_it_pages(o: Outage) -> None:
     assert o.text("#status").startswith("Escalates to bob, eve in") or "Paged: bob" in o.text("#path")
     o.until_paged("New", "sms-2")
     o.until("#status", r"^Escalates to ann in (59 min|1 h)")
+    o.until("#path", "Paged: bob")
     assert re.findall(r"Paged: (\w+) via (sms-\d)", o.text("#path")) == [("ann", "sms-1"), ("bob", "sms-2")]
     assert o.paged("New") == ["sms-1", "sms-2"]
 

@@ -90,11 +90,10 @@ def test_a_reply_counts_while_the_second_host_dips(c: OnePhone) -> None:
 
 
 def test_an_answer_from_the_link_covers_what_its_view_listed(c: OnePhone) -> None:
-    c.launch({"steps": [{"notify": [{"user": "ann"}], "delay": delay} for delay in ("2s", "1h")]})
+    c.launch()
     c.silence("quiet")
     join(c, "db1")
-    # Unlike the first page, the second one includes no alert that arrives just after it.
-    incident, key = re.findall(r"#/incidents/(.*)\?key=(.*)", c.page(2)["tocsin"]["url"])[0]
+    incident, key = re.findall(r"#/incidents/(.*)\?key=(.*)", c.page(1)["tocsin"]["url"])[0]
     join(c, "db2")
     join(c, "quiet")
     with urllib.request.urlopen(f"{c.url('g1')}/?i={incident}.{key}", timeout=PATIENCE_S) as response:

@@ -65,7 +65,7 @@ def test_the_spacing_starts_again_after_the_resolved_notification(c: ThreeSteps)
 
 
 def test_a_host_that_returns_for_good_pages_after_the_policy_has_stopped(c: ThreeSteps) -> None:
-    c.configure([SHORT_WAIT, *steps("1s")], on_exhausted="stop", reopen_window="15s")
+    c.configure([SHORT_WAIT, *steps("5s")], on_exhausted="stop", reopen_window="15s")
     c.fire("a", age_s=60)
     c.expect(1, "ann", "step")
     path = f"/api/v1/incidents/{c.incident()['id']}"
