@@ -109,6 +109,9 @@ struct standby_firing *standby_firing_observe(const struct edge *e, struct stand
     struct standby_firing *f = standby_firing_find(i, row->fp);
     bool was_bystander = f != NULL && f->bystander;
 
+    /* M9: the standing of an earlier firing does not count, even if no review has seen its end. */
+    if (standing == STANDBY_SUPPRESSED && f != NULL && !continues(i, f, epoch, row))
+        standing = STANDBY_BYSTANDER;
     if (standing != STANDBY_BYSTANDER && i->seen.involved == 0)
         end_if_notified(e, i, was_bystander ? now.mono_ms : row->first_seen_mono_ms);
     if (f == NULL)
