@@ -359,7 +359,7 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
         return;
     /* Record which alerts this node knows, because the manual resolve applies to those alerts. */
     incident_record_known_rows(i);
-    forced_alerts_record(i);
+    forced_alerts_record(g, i);
     incident_force_resolve(g, i, r->who.user, body.comment, out);
     confirmation_note_resolve(g, i, r->id, out);
 }

@@ -54,9 +54,12 @@ static bool was_paged(const struct report *report)
     return false;
 }
 
-static bool was_left_out_at_all_edges(const struct report *report)
+static bool was_left_out_at_all_edges(const struct global *g, const struct report *report)
 {
     for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        /* M9: an edge that has missed this firing still has the report of an earlier one. */
+        if (same != report && !same->held && !report_continues_peer(g, report, same))
+            continue;
         if (same->incident == report->incident &&
             (!report_was_always_left_out(same) || was_paged(same)))
             return false;
@@ -64,13 +67,13 @@ static bool was_left_out_at_all_edges(const struct report *report)
     return true;
 }
 
-void forced_alerts_record(struct incident *i)
+void forced_alerts_record(const struct global *g, struct incident *i)
 {
     bool may_spare = i->standings.has_left_out && incident_is_about_other_alerts(i);
     const struct report *report;
 
     TAILQ_FOREACH (report, &i->reports, incident_link) {
-        if (may_spare && was_left_out_at_all_edges(report))
+        if (may_spare && was_left_out_at_all_edges(g, report))
             spared_alerts_add(&i->forced_alerts.spared, report_firing(report).alert);
         else if (report->held)
             add(&i->forced_alerts, firing_id(report));

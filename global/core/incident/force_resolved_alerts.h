@@ -12,6 +12,7 @@
 /* Limit per incident. Alerts beyond it page again after a restore. */
 #define FORCED_ALERTS_MAX 500
 
+struct global;
 struct incident;
 struct report;
 
@@ -26,7 +27,7 @@ void forced_alerts_clear(struct forced_alerts *t);
  */
 bool forced_alerts_spare(const struct incident *i, const struct report *report);
 /* Records the alerts that currently hold the incident open, and the spared ones. */
-void forced_alerts_record(struct incident *i);
+void forced_alerts_record(const struct global *g, struct incident *i);
 /* Records a further episode of a firing that was resolved by force. */
 void forced_alerts_add(struct incident *i, const struct report *report);
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);

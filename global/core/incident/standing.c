@@ -31,13 +31,22 @@ void standing_begin(const struct global *g, struct report *report)
 {
     enum standing standing = STANDING_BYSTANDER;
 
-    /* The incident may already be about this alert, as another edge has reported it. */
+    /* The incident may already be about this firing, as another edge has reported it. */
     for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
-        if (p->held && p->incident == report->incident && !report_is_bystander(p))
+        if (p->held && p->incident == report->incident && !report_is_bystander(p) &&
+            report_continues_peer(g, report, p))
             standing = STANDING_SUPPRESSED;
     }
     report->suppression.spans_gap = false;
     standing_set(g, report, standing_is_suppressed(report) ? standing : STANDING_UNSUPPRESSED);
+}
+
+void standing_follow_firing(const struct global *g, struct report *report)
+{
+    if (report->firing.needs_standing && report->holds_open && report->incident != NULL &&
+        report->suppression.standing == STANDING_SUPPRESSED)
+        standing_begin(g, report);
+    report->firing.needs_standing = false;
 }
 
 bool standing_update(const struct global *g, struct report *report)

@@ -19,6 +19,8 @@ bool standing_is_suppressed(const struct report *report);
 void standing_set(const struct global *g, struct report *report, enum standing standing);
 /* Sets the standing of a firing report that has just joined its incident. */
 void standing_begin(const struct global *g, struct report *report);
+/* Sets the standing again if a new firing has begun, because earlier firings do not count. */
+void standing_follow_firing(const struct global *g, struct report *report);
 /* Follows the suppression of a firing report. Returns whether its standing has changed. */
 bool standing_update(const struct global *g, struct report *report);
 /* Records what the rules in global.yml mean for a report in an incident. */

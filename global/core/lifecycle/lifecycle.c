@@ -543,6 +543,7 @@ void lifecycle_join(struct global *g, struct report *report, struct out *out)
         inhibition_note_report(g, report);
     }
     episodes_follow_end(g, report, i->facts.shared.ends.notified);
+    standing_follow_firing(g, report);
     if (over && i == last)
         suppressed_note_return(g, report);
     if (!incident_has_ack(i))
@@ -693,6 +694,7 @@ void incident_on_report(struct global *g, struct report *report, enum report_cha
     if (change == REPORT_OPENED)
         report->suppression.spans_gap = false;
     has_new_standing = report->holds_open && standing_update(g, report);
+    standing_follow_firing(g, report);
     if (report->incident != NULL && report->holds_open)
         urgency_add_alert(g, report->incident, report);
     note_stop(g, report);

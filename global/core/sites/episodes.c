@@ -149,6 +149,7 @@ int64_t report_doubt_until_mono(const struct global *g, const struct report *rep
 static void begin_firing(struct report_firing *f, int64_t starts_wall_ms, int64_t earlier_wall_ms)
 {
     f->first = f->last;
+    f->needs_standing = true;
     f->first_starts_wall_ms = starts_wall_ms;
     f->began_mono_ms = f->episode.from_mono_ms;
     f->earlier_starts_wall_ms = earlier_wall_ms;

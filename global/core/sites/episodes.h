@@ -33,6 +33,8 @@ struct report_firing {
     struct time_span episode, previous;
     /* The last episode has overtaken the resolve of the previous one, whose end is not known. */
     bool overtook_resolve;
+    /* The firing has just begun, and incident/standing.c has not seen it yet. It is not stored. */
+    bool needs_standing;
     /* The last startsAt of the alert's previous firing or 0, and when that firing ended. */
     int64_t earlier_starts_wall_ms, earlier_ended_mono_ms;
     /* Since when the firing has waited for a page after an answer, or for its first page, or 0. A

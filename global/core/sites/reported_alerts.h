@@ -68,8 +68,8 @@ struct page_wait {
 /* What a suppression means for a report's incident (M9). The values are stored. */
 enum standing {
     STANDING_UNSUPPRESSED, /* This includes an alert that waits for group_wait. */
-    STANDING_SUPPRESSED,   /* The incident has been about the alert, whose run is paused. */
-    /* The alert has been suppressed since it joined the incident, or since the incident resolved.
+    STANDING_SUPPRESSED,   /* The incident has been about the firing, whose run is paused. */
+    /* The firing has been suppressed since it joined the incident, or since the incident resolved.
      */
     STANDING_BYSTANDER,
     STANDINGS

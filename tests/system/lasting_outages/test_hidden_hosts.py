@@ -66,6 +66,18 @@ def test_a_forced_resolve_spares_a_host_in_maintenance(c):
     assert second["tocsin"]["incident"] != first["tocsin"]["incident"]
 
 
+def test_a_forced_resolve_spares_a_recovered_host_that_fails_again_in_maintenance(c):
+    c.use_link(c.begin_second_run(reopen_window="0s"), "ack")  # Any gap ends a firing.
+    c.fire("a", firing=False)
+    c.wait_for_hosts("b")
+    c.silence("a")
+    c.fire("a")
+    c.wait_for_hosts("a", "b")
+    c.act("resolve", force=True)
+    c.end_silence("a")
+    assert hosts_of(c.expect(3, "ann", "step")) == {"a"}
+
+
 def test_an_answer_by_id_spares_a_host_in_maintenance(c):
     c.page_beside_maintenance()
     c.silence("b")
