@@ -480,15 +480,17 @@ static bool has_episode_since(const struct standby_global_state *k, const struct
 static bool covers(const struct standby_global_state *k, const struct snapshot_incident *i,
                    const struct ack *a, const struct spool_row *row)
 {
-    bool is_listed = ack_lists_alert(a, firing_alert_id(k->site, row->fp));
+    uint64_t alert = firing_alert_id(k->site, row->fp);
+    bool is_listed = ack_lists_alert(a, alert);
     bool is_earlier = row->first_seen_mono_ms <= standby_global_mono(k, a->at_wall_ms);
 
     /* The answer covers the whole incident. */
     if (!a->bounded)
         return true;
 
-    /* M3: a snooze covers later firings of the same alerts. */
-    if (is_listed && a->snooze_ms > 0)
+    /* M3: a snooze covers later firings of the same alerts. Its list of alerts leaves out those
+     * that an earlier answer lists, so the episodes of any edge count too. */
+    if (a->snooze_ms > 0 && (is_listed || firing_set_lists_alert(&a->firings, alert)))
         return true;
 
     if (has_episode_since(k, &a->firings, row, row->episode))
