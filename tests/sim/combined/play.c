@@ -219,5 +219,6 @@ void timeline_judge(const struct record *timeline, enum detail detail, struct ve
         rosters_judge(&record, ret);
     if (!timeline->skips_oracle)
         oracle_judge(&record, ret);
+    missed_pages_mark(&record, ret);
     timeline_release(&record);
 }

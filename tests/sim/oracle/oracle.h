@@ -47,6 +47,7 @@ struct failure {
     const char *check; /* A static name for the kind of failure within the rule. */
     int t, incident;
     enum user user;
+    bool is_missed_page; /* The overdue page was never sent. */
 };
 
 struct verdict {
@@ -64,5 +65,7 @@ void oracle_judge(const struct record *r, struct verdict *ret);
 void named_judge(const struct record *r, struct verdict *v);
 /* Fails each alarm of the safety net that no fault explains. */
 void safety_net_judge(const struct record *r, struct verdict *v);
+/* Sets is_missed_page in the failures. */
+void missed_pages_mark(const struct record *r, struct verdict *v);
 /* Returns the earlier page for the incident if a digest only refers to it, and otherwise `m`. */
 const struct message *page_behind(const struct record *r, const struct message *m, int incident);
