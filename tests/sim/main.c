@@ -4,6 +4,7 @@
 
 #include "tests/sim/bugs.h"
 #include "tests/sim/combined/combined.h"
+#include "tests/sim/known_failures/known_failures.h"
 #include "tests/sim/parallel.h"
 #include "tests/sim/twins/twins.h"
 
@@ -292,8 +293,25 @@ struct arguments {
 
 struct seed_row {
     struct totals of;
-    bool differs;
+    bool differs, is_as_listed;
 };
+
+static struct known_failures known;
+
+static bool is_as_listed(const struct sim *s)
+{
+    struct failed_checks failed = {0};
+    char arguments[96];
+    bool matches;
+
+    (void)snprintf(arguments, sizeof(arguments), "--seed %lu%s%s", s->o.seed, mode_flag(&s->o),
+                   s->o.faults ? "" : " --no-faults");
+    VEC_EACH (&s->h.violations, const struct violation, v)
+        (void)failed_checks_add(&failed, v->invariant);
+    matches = known_failures_match(&known, arguments, &failed);
+    failed_checks_clear(&failed);
+    return matches;
+}
 
 static void run_seed(size_t i, void *ret, const void *arg)
 {
@@ -312,6 +330,7 @@ static void run_seed(size_t i, void *ret, const void *arg)
         printf("seed %lu: digest %016lx, %lu events, %zu faults, %lu episodes, %lu pages\n", o.seed,
                digest, s->events, s->h.faults.n, s->h.episodes, s->h.pages_accepted);
     row->of = totals_of_run(s);
+    row->is_as_listed = is_as_listed(s);
     sim_free(s);
     if (o.twice) {
         s = sim_run(&o);
@@ -334,11 +353,11 @@ static int run_seeds(const struct arguments *a)
 
     for (uint64_t i = 0; i < a->seeds; i++) {
         add_totals(&t, &rows[i].of);
-        ok &= !rows[i].differs;
+        ok &= rows[i].is_as_listed && !rows[i].differs;
     }
     parallel_rows_free(rows, a->seeds, sizeof(*rows));
     summary(&t, real_ms() - began);
-    ok &= t.failed == 0 && t.seeds == a->seeds;
+    ok &= t.seeds == a->seeds;
     if (a->seeds >= 20)
         ok &= !report_marks(&t, &a->o, a->marks_required);
     return !ok;
@@ -348,6 +367,7 @@ static int usage(void)
 {
     printf("usage: sim [--seeds N] [--first N] [--seed N] [--trace] [--twice] [--no-faults]\n"
            "           [--cuts | --verdicts] [--marks] [--jobs N] [--bugs | --bug NAME]\n"
+           "           [--known FILE]\n"
            "       sim --oracle --help\n"
            "       sim --twins --help\n");
     return 2;
@@ -355,19 +375,14 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"seeds", required_argument, NULL, 'n'},
-                                            {"first", required_argument, NULL, 'f'},
-                                            {"seed", required_argument, NULL, 's'},
-                                            {"trace", no_argument, NULL, 't'},
-                                            {"twice", no_argument, NULL, '2'},
-                                            {"no-faults", no_argument, NULL, 'c'},
-                                            {"cuts", no_argument, NULL, 'u'},
-                                            {"marks", no_argument, NULL, 'm'},
-                                            {"bugs", no_argument, NULL, 'b'},
-                                            {"bug", required_argument, NULL, 'B'},
-                                            {"jobs", required_argument, NULL, 'j'},
-                                            {"verdicts", no_argument, NULL, 'v'},
-                                            {0}};
+    static const struct option options[] = {
+        {"seeds", required_argument, NULL, 'n'}, {"first", required_argument, NULL, 'f'},
+        {"seed", required_argument, NULL, 's'},  {"trace", no_argument, NULL, 't'},
+        {"twice", no_argument, NULL, '2'},       {"no-faults", no_argument, NULL, 'c'},
+        {"cuts", no_argument, NULL, 'u'},        {"marks", no_argument, NULL, 'm'},
+        {"bugs", no_argument, NULL, 'b'},        {"bug", required_argument, NULL, 'B'},
+        {"jobs", required_argument, NULL, 'j'},  {"verdicts", no_argument, NULL, 'v'},
+        {"known", required_argument, NULL, 'k'}, {0}};
     struct arguments a = {.o = {.faults = true}, .seeds = 10, .first = 1, .jobs = 1};
     struct bug_search search = {0};
     int c;
@@ -382,6 +397,8 @@ int main(int argc, char **argv)
             (c == 'j' && !str_to_u64(str_from(optarg), &a.jobs)) || c == '?' || a.seeds == 0 ||
             a.jobs == 0)
             return usage();
+        if (c == 'k' && !known_failures_read(optarg, &known))
+            return 2;
         if (c == 's') {
             a.seeds = 1;
             search.seed = a.first;

@@ -2,6 +2,7 @@
 #include "tests/sim/combined/combined.h"
 
 #include "tests/sim/bugs.h"
+#include "tests/sim/known_failures/known_failures.h"
 #include "tests/sim/parallel.h"
 
 #include <getopt.h>
@@ -17,12 +18,14 @@ static const char usage[] =
     "  --shrink TEXT    Reduce each failure whose name starts with TEXT, and print its timeline.\n"
     "  --coverage       Also check the excuses' shares and the pairs of features.\n"
     "  --choices        Count the uses of each place where the oracle accepts two results.\n"
-    "  --tolerate N     Let N runs fail, unless a firing is unnamed or an acknowledgement lost.\n"
+    "  --known FILE     Require exactly the failures that FILE lists for these seeds.\n"
     "  --bug NAME       Enable a planted bug, and require a failure that only the bug causes.\n"
     "  --jobs N         Use N processes.\n";
 
+static struct known_failures known;
+
 struct command {
-    uint64_t first, seeds, jobs, tolerated;
+    uint64_t first, seeds, jobs;
     bool faults, coverage, counts_choices, skips_oracle, is_realistic, is_small, has_rosters;
     enum detail detail;
     const char *timeline, *shrink;
@@ -32,7 +35,7 @@ struct command {
 struct row {
     struct tally tally;
     unsigned failures;
-    bool is_wrong, has_lost_answer;
+    bool is_wrong;
 };
 
 static bool is_same(const struct failure *a, const struct failure *b)
@@ -83,7 +86,8 @@ static void print_failure(const char *prefix, const struct failure *f)
     printf("%s %s.%s at %d s", prefix, rule_names[f->rule], f->check, f->t);
     if (f->incident != 0)
         printf(", incident %d", f->incident);
-    printf("%s%s\n", f->user != NOBODY ? ", " : "", user_names[f->user]);
+    printf("%s%s%s\n", f->user != NOBODY ? ", " : "", user_names[f->user],
+           f->is_missed_page ? ", never sent" : "");
 }
 
 /* The output is a timeline again, with the messages and the failures as comments. */
@@ -107,11 +111,17 @@ static void shrink(const struct record *timeline, struct target target)
     timeline_release(&small);
 }
 
-/* Returns whether a node ignored an acknowledgement or snooze that must have reached it. */
-static bool is_lost_answer(const struct failure *f)
+static bool is_as_listed(const struct command *c, uint64_t seed, const struct failed_checks *failed)
 {
-    return strcmp(f->check, "after_acknowledgement") == 0 ||
-           strcmp(f->check, "while_snoozed") == 0 || strcmp(f->check, "acknowledgement_lost") == 0;
+    char arguments[96];
+
+    if (c->timeline != NULL)
+        return failed->n == 0;
+    (void)snprintf(arguments, sizeof(arguments), "--oracle%s%s%s%s%s --seed %lu",
+                   c->faults ? "" : " --no-faults", c->is_small ? " --small" : "",
+                   c->is_realistic ? " --realistic" : "", c->has_rosters ? " --rosters" : "",
+                   c->skips_oracle ? " --promise" : "", seed);
+    return known_failures_match(&known, arguments, failed);
 }
 
 static void run_one(size_t index, void *ret, const void *arg)
@@ -120,8 +130,8 @@ static void run_one(size_t index, void *ret, const void *arg)
     struct row *row = ret;
     struct record timeline;
     struct verdict v, without_bug = {0};
-    struct buf seen CLEARED = BUF_EMPTY;
-    char seed[24], prefix[32], line[96];
+    struct failed_checks failed = {0};
+    char prefix[32], check[64];
     bool has_faults = false;
 
     if (c->timeline == NULL)
@@ -131,7 +141,6 @@ static void run_one(size_t index, void *ret, const void *arg)
     if (c->is_small)
         timeline.org.nodes &= ONE(AMS_E1) | ONE(FRA_E1) | ONE(G1);
     timeline.skips_oracle = c->skips_oracle;
-    (void)snprintf(seed, sizeof(seed), "%lu ", c->first + index);
     (void)snprintf(prefix, sizeof(prefix), c->timeline == NULL ? "# seed %lu:" : "#",
                    c->first + index);
     if (c->detail != SHOW_NOTHING)
@@ -141,16 +150,17 @@ static void run_one(size_t index, void *ret, const void *arg)
     if (c->bug != BUG_none && v.failures_n > 0)
         judge_with(&timeline, BUG_none, SHOW_NOTHING, &without_bug);
     for (const struct failure *f = v.failures; f < v.failures + v.failures_n; f++) {
-        (void)snprintf(line, sizeof(line), "\n%s%s.%s ", seed, rule_names[f->rule], f->check);
-        if (str_contains(buf_str(&seen), str_from(line)) || find(&without_bug, f) != NULL)
+        (void)snprintf(check, sizeof(check), "%s.%s%s", rule_names[f->rule], f->check,
+                       f->is_missed_page ? NEVER_SENT : "");
+        if (find(&without_bug, f) != NULL || !failed_checks_add(&failed, check))
             continue;
-        buf_add_str(&seen, str_from(line));
         row->failures++;
-        row->has_lost_answer |= is_lost_answer(f);
         print_failure(prefix, f);
-        if (c->shrink != NULL && str_starts(str_from(line + 1 + strlen(seed)), str_from(c->shrink)))
+        if (c->shrink != NULL && str_starts(str_from(check), str_from(c->shrink)))
             shrink(&timeline, (struct target){*f, c->bug});
     }
+    row->is_wrong = c->bug == BUG_none && !is_as_listed(c, c->first + index, &failed);
+    failed_checks_clear(&failed);
     VEC_EACH (&timeline.events, const struct event, e)
         has_faults |= e->verb >= KILL;
     row->tally = v.tally;
@@ -172,16 +182,16 @@ static int run_all(const struct command *c)
     struct row *rows = parallel_rows(c->seeds, sizeof(*rows));
     bool ok = parallel_run(c->jobs, c->seeds, run_one, rows, sizeof(*rows), c), within_shares;
     struct tally total = {0};
-    unsigned failures = 0, broken_runs = 0, failed_runs = 0, lost_answers = 0;
+    unsigned failures = 0, broken_runs = 0, failed_runs = 0, wrong_runs = 0;
 
     for (size_t i = 0; i < c->seeds; i++) {
         tally_add(&total, &rows[i].tally);
         failures += rows[i].failures;
         broken_runs += violations(&rows[i].tally) > 0;
         failed_runs += rows[i].failures > 0;
-        lost_answers += rows[i].has_lost_answer;
-        ok &= !rows[i].is_wrong;
+        wrong_runs += rows[i].is_wrong;
     }
+    ok &= wrong_runs == 0;
     parallel_rows_free(rows, c->seeds, sizeof(*rows));
     within_shares = tally_report(&total);
     if (c->counts_choices)
@@ -190,12 +200,12 @@ static int run_all(const struct command *c)
         ok &= tally_has_all_pairs(&total) && within_shares;
     printf("the promise checker found %lu violations in %u of %lu runs\n", violations(&total),
            broken_runs, c->seeds);
-    printf("failed runs: %u, of which %u lost an acknowledgement\n", failed_runs, lost_answers);
+    printf("failed runs: %u, unexpected results: %u\n", failed_runs, wrong_runs);
     printf("%u %s\n", failures,
            c->bug != BUG_none ? "failures are caused by the planted bug" : "failures");
     if (c->bug != BUG_none)
         return !ok || failures == 0;
-    return !ok || broken_runs + lost_answers > 0 || failed_runs > c->tolerated;
+    return !ok || broken_runs > 0;
 }
 
 static bool parse_option(struct command *c, int option)
@@ -210,8 +220,8 @@ static bool parse_option(struct command *c, int option)
     c->detail = option == 't' ? SHOW_MESSAGES : option == 'l' ? SHOW_LOGS : c->detail;
     c->timeline = option == 'T' ? optarg : c->timeline;
     c->shrink = option == 'S' ? optarg : c->shrink;
-    if (option == 'o')
-        return str_to_u64(str_from(optarg), &c->tolerated);
+    if (option == 'k')
+        return known_failures_read(optarg, &known);
     if (option == 'b')
         return (c->bug = bug_named(optarg)) != BUG_none;
     if (option == 'f' || option == 'n' || option == 'j')
@@ -238,7 +248,7 @@ int oracle_command(int argc, char **argv)
                                             {"bug", required_argument, NULL, 'b'},
                                             {"coverage", no_argument, NULL, 'C'},
                                             {"choices", no_argument, NULL, 'h'},
-                                            {"tolerate", required_argument, NULL, 'o'},
+                                            {"known", required_argument, NULL, 'k'},
                                             {"rosters", no_argument, NULL, 'R'},
                                             {"help", no_argument, NULL, '?'},
                                             {0}};
