@@ -105,12 +105,6 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
                  !(is_faulty(w->paths, w->path, m->t, m->t) && other_reading(w)))
             alerts &= ~ONE(a);
     }
-    /* M3: Only a global node adds the firings of the next second to its page. */
-    EACH_IN (m->node >= G1 ? (w->firing | w->members) & ~alerts : 0, a)
-        w->maybe_covered |= received_at(w->paths, w->posts[a], m->node) + 1 >= m->t &&
-                                    w->firing_began[a] <= m->t + 1
-                                ? ONE(a)
-                                : 0;
     /* M4: An answer for an earlier firing of the alert covers nothing, but ends its run. */
     EACH_IN (alerts, a) {
         if (w->firing_began[a] > m->t)
@@ -549,7 +543,7 @@ static void end_gap(struct watch *w, int alert)
         return;
     w->firing_began[alert] = w->now;
     w->named &= ~ONE(alert);
-    w->maybe_named = (w->maybe_named & ~ONE(alert)) | (w->now <= w->named_at + 1 ? ONE(alert) : 0);
+    w->maybe_named &= ~ONE(alert);
     w->dismissed &= ~ONE(alert);
     if ((w->ack != NULL || w->aside.ack != NULL) && HAS(snoozed_alerts(w), alert) &&
         !w->declared.churn)

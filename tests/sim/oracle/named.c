@@ -191,7 +191,18 @@ static void follow_firings(struct checker *c)
 
 /* ---- Answers (M3) ---- */
 
-/* Returns whether the answer covers a firing that no page has named. */
+/* A digest lists no alerts. It counts those of the sites that it names, and a call names no sites.
+ */
+static bool contains(const struct checker *c, const struct message *m, int alert)
+{
+    int i = c->declared->incident;
+
+    if (c->declared->churn && !m->is_digest)
+        return m->starts[i][alert] == c->firings[alert].starts;
+    return HAS(m->alerts[i], alert) || c->declared->verb == CREATE ||
+           (m->is_digest && (m->method == BY_CALL || HAS(m->sites[i], alert / 2)));
+}
+
 static bool covers(const struct checker *c, const struct event *e, int alert)
 {
     const struct firing *f = &c->firings[alert];
@@ -209,11 +220,8 @@ static bool covers(const struct checker *c, const struct event *e, int alert)
     }
     if (e->verb != ANSWER)
         return true;
-    /* A global node adds the firings of the next second to its page. A fault can delay them. */
     m = page_behind(c->record, &c->record->messages.v[e->message], c->declared->incident);
-    return m->node >= G1 && f->forwarded_at <= m->t + 1 &&
-           (f->began >= m->t - 1 ||
-            (f->tier_since + SETTLE_S >= m->t && is_faulty(c->paths, c->is.sites, f->began, m->t)));
+    return m->node >= G1 && m->is_page && f->began <= m->t && contains(c, m, alert);
 }
 
 static void answer(struct checker *c, const struct event *e)
@@ -272,18 +280,9 @@ static void on_event(struct checker *c, const struct event *e)
 
 /* ---- Pages (M2) ---- */
 
-/* A digest lists no alerts. It counts those of the sites that it names, and a call names no sites.
- */
 static bool names(const struct checker *c, const struct message *m, int alert)
 {
-    int i = c->declared->incident;
-
-    if (HAS(left_out(c), alert))
-        return false; /* M9 */
-    if (c->declared->churn && !m->is_digest)
-        return m->starts[i][alert] == c->firings[alert].starts;
-    return HAS(m->alerts[i], alert) || c->declared->verb == CREATE ||
-           (m->is_digest && (m->method == BY_CALL || HAS(m->sites[i], alert / 2)));
+    return !HAS(left_out(c), alert) && contains(c, m, alert); /* M9 */
 }
 
 /* Returns whether a new firing may follow an answer or a finished run. */

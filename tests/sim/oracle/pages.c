@@ -527,12 +527,8 @@ static void note_named(struct watch *w, const struct message *m)
         !(m->is_digest && is_unaware(w, m->node)))
         w->named |= alerts;
     w->maybe_named |= alerts;
-    if (m->node < G1)
-        return;
-    /* M3: The page may also stand for the firings that arrive within a second. */
-    w->named_at = w->now;
-    EACH_IN (w->firing, a)
-        w->maybe_named |= w->firing_began[a] + 1 >= w->now ? ONE(a) : 0;
+    if (m->node >= G1)
+        w->named_at = w->now;
 }
 
 /* M9: A page about unsuppressed firings names no suppressed one. */
