@@ -2,6 +2,7 @@
 
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/named_firings.h"
+#include "global/core/incident/group_wait.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/inhibition/rule_index.h"
@@ -57,6 +58,7 @@ static void apply(struct global *g, struct report *report, enum standing standin
         i->inhibition.released_mono_ms = node_now(g).mono_ms;
     standing_set_inhibition(g, report, standing);
     ack_coverage_update_report(g, i, report);
+    group_wait_note_report(g, i, report);
     named_note_report(g, i, report);
     report_put(g, report, out);
     incident_changed(g, i);
