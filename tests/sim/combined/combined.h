@@ -23,6 +23,8 @@ bool tally_has_all_pairs(const struct tally *t);
 bool tally_has_excuses(const struct tally *t);
 
 /* generate.c */
+/* Uses its own random numbers, so it does not affect the rest of the seed's timeline. */
+int group_wait_of_seed(uint64_t seed);
 struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic, bool has_rosters);
 
 /* timeline.c */

@@ -114,6 +114,7 @@ void files_add_global(struct buf *b, const struct sim *s)
 
     buf_add_fmt(b, "reopen_window: %ds\nsilent_after: %ds\naccess: {}\n", REOPEN_WINDOW_S,
                 SILENT_AFTER_S);
+    buf_add_fmt(b, "group_wait: %ds\n", org->group_wait);
     add_receivers(b, org);
     add_users(b, w);
     buf_add_str(b, STR("schedules:\n"));

@@ -497,6 +497,15 @@ static void add_roster_outage(struct generator *g)
     add(g, cut);
 }
 
+int group_wait_of_seed(uint64_t seed)
+{
+    static const int waits[] = {0, 2, 2, 35, 35};
+    struct rand rand;
+
+    rand_seed(&rand, ~seed);
+    return waits[rand_below(&rand, ARRAY_SIZE(waits))];
+}
+
 struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic, bool has_rosters)
 {
     struct generator g = {.r = {.end = END_S}, .is_realistic = is_realistic};
@@ -505,6 +514,7 @@ struct record timeline_generate(uint64_t seed, bool faults, bool is_realistic, b
     g.features = seed % 10 == 0 ? ONE(FEATURES) - 1 : (unsigned)rand_below(&g.rand, ONE(FEATURES));
     g.features |= has_rosters ? ONE(FEATURE_STANDBY) | ONE(FEATURE_SCHEDULES) : 0;
     g.r.org.rosters = has_rosters;
+    g.r.org.group_wait = group_wait_of_seed(seed);
     draw_organization(&g);
     add_stories(&g);
     if (faults && seed % 7 != 0)

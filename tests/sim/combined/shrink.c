@@ -86,6 +86,7 @@ static void simplify_organization(struct search *s)
                                       offsetof(struct organization, stops),
                                       offsetof(struct organization, standby_user),
                                       offsetof(struct organization, support_begins),
+                                      offsetof(struct organization, group_wait),
                                       offsetof(struct organization, wait[TEAM_DB]),
                                       offsetof(struct organization, wait[TEAM_NET]),
                                       offsetof(struct organization, edge_inhibition),

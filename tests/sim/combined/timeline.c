@@ -72,6 +72,7 @@ static const struct setting org_settings[] = {
     {"standby_user", OF_ORG(standby_user), USERS, user_names},
     {"standby_delay", OF_ORG(standby_delay), NEVER},
     {"rosters", OF_ORG(rosters), 2},
+    {"group_wait", OF_ORG(group_wait), GROUP_WAIT_MAX_S + 1},
     {"db_wait", OF_ORG(wait[TEAM_DB]), NEVER},
     {"net_wait", OF_ORG(wait[TEAM_NET]), NEVER},
     {"edge_inhibition", OF_ORG(edge_inhibition), 2},

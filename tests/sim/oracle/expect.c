@@ -405,6 +405,7 @@ static void open_incident(struct watch *w, const struct event *e)
     w->is_flapping = w->is_reassigned = w->reached = w->has_diverged = false;
     w->outranks = e->verb == CREATE;
     w->opened_at = w->first_firing_at = w->now;
+    w->group_wait = (struct expected_wait){0};
     w->bystanders = w->firing;
     w->named = 0;
     w->members = w->path = w->new_alerts_interval = w->unseen_gap_at = 0;

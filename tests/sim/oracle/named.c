@@ -395,6 +395,14 @@ static enum tier tier_of(const struct checker *c, int alert)
     return holders & ~c->keyless & ~s->congested ? STANDBY_TIER : NO_TIER;
 }
 
+/* M2: Only an incident's first page waits, at the same time as a leading `wait` step. */
+static bool has_group_wait(const struct checker *c)
+{
+    if (c->declared->once || c->declared->verb == CREATE)
+        return false;
+    return !c->is.was_paged && !c->is.was_answered && !c->is.was_requested;
+}
+
 /* Returns the sum of the configured and documented waits. */
 static int allowed_wait(const struct checker *c, enum tier tier)
 {
@@ -403,6 +411,8 @@ static int allowed_wait(const struct checker *c, enum tier tier)
 
     EACH_IN (c->teams, team)
         wait = (int)max_i64(wait, org->wait[team]);
+    if (tier == GLOBAL_TIER && has_group_wait(c))
+        wait = (int)max_i64(wait, org->group_wait);
     EACH_IN (c->is.was_paged ? c->teams : 0, team)
         step = (int)max_i64(step, max_i64(org->delay[team], org->standby_delay));
     /* On standby, twins share their steps and the spacing of their pages. */

@@ -239,7 +239,9 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
     start.record = &own;
 
     start.readings = best_readings(start, v);
+    start.records_wait = start.survey != NULL && !start.survey->is_complete;
     best = follow(start, v);
+    start.records_wait = false;
     if (start.as_source != NULL)
         add_other_readings(start, best.readings_n);
     for (size_t i = 0; i < v->failures_n && total->failures_n < ARRAY_SIZE(total->failures); i++)
@@ -250,20 +252,13 @@ static unsigned judge_incident(struct watch start, struct verdict *total)
     return best.features;
 }
 
-void oracle_judge(const struct record *r, struct verdict *ret)
+static void judge_incidents(const struct paths *paths, struct reports *const *reports,
+                            const struct reports *cause, struct wait_survey *survey,
+                            struct verdict *ret)
 {
-    struct paths *paths = paths_new(r);
+    const struct record *r = paths->record;
     struct source *source = xcalloc(1, sizeof(*source));
     unsigned features[INCIDENTS] = {0}, all = 0;
-    struct reports *reports[INCIDENTS] = {0}, *cause = reports_of_cause(paths);
-    struct record merged;
-
-    VEC_EACH (&r->events, const struct event, e) {
-        if ((e->verb == DECLARE || e->verb == CREATE) && reports[e->incident] == NULL)
-            reports[e->incident] = reports_new(paths, e);
-    }
-    merged = merge_replicas(paths, reports);
-    paths->record = r = &merged;
 
     /* The source of the inhibition comes first, because its targets depend on it. */
     for (int pass = 0; pass < 2; pass++) {
@@ -278,6 +273,7 @@ void oracle_judge(const struct record *r, struct verdict *ret)
                                .cause_reports = cause,
                                .source = source,
                                .as_source = pass == 0 && !r->org.edge_inhibition ? source : NULL,
+                               .survey = survey,
                                .lost_at = NEVER},
                 ret);
             all |= features[e->incident];
@@ -289,11 +285,35 @@ void oracle_judge(const struct record *r, struct verdict *ret)
             ret->tally.combined[f] |=
                 features[i] | (all & ONE(FEATURE_MANUAL)) | (f == FEATURE_MANUAL ? all : 0);
     }
+    free(source);
+}
+
+void oracle_judge(const struct record *r, struct verdict *ret)
+{
+    struct paths *paths = paths_new(r);
+    struct reports *reports[INCIDENTS] = {0}, *cause = reports_of_cause(paths);
+    struct wait_survey *survey = NULL;
+    struct record merged;
+
+    VEC_EACH (&r->events, const struct event, e) {
+        if ((e->verb == DECLARE || e->verb == CREATE) && reports[e->incident] == NULL)
+            reports[e->incident] = reports_new(paths, e);
+    }
+    merged = merge_replicas(paths, reports);
+    paths->record = &merged;
+    if (r->org.group_wait > 0) {
+        struct verdict ignored = {0};
+
+        survey = xcalloc(1, sizeof(*survey));
+        judge_incidents(paths, reports, cause, survey, &ignored);
+        wait_survey_complete(survey, paths);
+    }
+    judge_incidents(paths, reports, cause, survey, ret);
     messages_judge(paths, ret);
     for (int i = 0; i < INCIDENTS; i++)
         free(reports[i]);
     VEC_CLEAR(&merged.events);
     free(cause);
-    free(source);
+    free(survey);
     free(paths);
 }

@@ -21,6 +21,8 @@ enum outcome {
     OUTCOMES
 };
 
+enum answer { NO, MAYBE, YES };
+
 struct excuse {
     const char *name, *condition;
     double share_max; /* In percent of the obligations with a fault on their path. */

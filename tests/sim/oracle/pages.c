@@ -381,6 +381,7 @@ static void judge_standby_page(struct watch *w, const struct message *m)
         struct promise *p =
             promise(w, PAGED, "team_after_standby", ANYONE, next_contact(w->paths, site, w->now));
 
+        p->due = (int)max_i64(p->due, group_wait_ends(w));
         p->senders = GLOBALS;
     }
     if (w->now + EARLY_S >= w->step.due) {
@@ -592,6 +593,7 @@ void pages_judge(struct watch *w, const struct message *m)
     }
     note_named(w, m);
     judge_named(w, m);
+    judge_group_wait(w, m);
     if (m->node >= G1 && m->method != BY_CALL)
         w->has_separate_run = continues_separate_run(w, m);
     /* M1: The run and the acknowledgement end when a node learns of a gap that it could not see. */

@@ -277,6 +277,15 @@ static void check_responder(struct watch *w)
     judge(w, TRUTHFUL, "responder_overdue", e->by, is_notified ? MET : FAILED);
 }
 
+/* M2: Standby does not wait for group_wait. */
+static bool waits_for_group(const struct watch *w)
+{
+    if (w->now >= group_wait_ends(w))
+        return false;
+    return (w->paths->at[w->now].connected & sites_of(w->audible)) ||
+           !(senders_of(w, &w->step) & EDGES);
+}
+
 void promises_check(struct watch *w)
 {
     if (w->responder != NULL)
@@ -285,6 +294,8 @@ void promises_check(struct watch *w)
         w->begins = (int)max_i64(w->begins, w->now);
     if (w->step.check != NULL && (w->paging != YES || is_paused(w)))
         w->step.due = (int)max_i64(w->step.due, w->now + 1 + w->step.wait_step);
+    if (waits_for_group(w))
+        w->step.due = (int)max_i64(w->step.due, w->now + 1);
     if (w->step.check != NULL)
         check(w, &w->step);
     if (w->extra_page.check != NULL)

@@ -11,6 +11,7 @@
 #define NEVER (2 * RUN_MAX_S)
 #define REOPEN_WINDOW_S 180
 #define SILENT_AFTER_S 90
+#define GROUP_WAIT_MAX_S 120
 #define EXPIRES_S 240 /* An alert from Prometheus expires this long after its last post. */
 
 #define ONE(i) (1U << (i))
@@ -79,6 +80,7 @@ struct organization {
     int call_after;          /* The delay of each user's second notification rule, or 0. */
     int handoff;             /* When the second user's shift begins in both schedules, or 0. */
     int support_begins;
+    int group_wait;
     int standby_user, standby_delay; /* NOBODY if the sites have no standby steps. */
     int wait[TEAMS]; /* The delay of the `wait` step that begins the team's policy, or 0. */
     unsigned

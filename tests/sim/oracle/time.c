@@ -278,8 +278,9 @@ static void follow_as_source(struct watch *w)
     bool is_confirmed = next_contact(w->paths, w->path, w->now) == w->now;
     bool has_responder =
         w->ack != NULL || (w->reached_in_round && w->step.check != NULL && !w->begins_run);
+    int first_due = (int)max_i64(w->step.made, group_wait_ends(w));
     bool is_starting = w->level == NO_LEVEL
-                           ? w->now <= max_i64(w->step.made, w->reopened_at) + SOURCE_WAIT_S +
+                           ? w->now <= max_i64(first_due, w->reopened_at) + SOURCE_WAIT_S +
                                            (w->record->org.digests ? DIGEST_S : 0)
                            : w->now <= w->level_at + SOURCE_WAIT_S;
     enum answer answer = w->audible == 0 ? NO
@@ -655,6 +656,7 @@ void expect_second(struct watch *w)
     w->paging = unanswered == 0 || w->suppressed == YES                                  ? NO
                 : w->suppressed == MAYBE || (unanswered & ~w->doubtful & ~in_doubt) == 0 ? MAYBE
                                                                                          : YES;
+    follow_group_wait(w);
     if (w->paging != NO)
         w->loud_at[SITES] = w->now;
     for (int site = 0; site < SITES; site++) {

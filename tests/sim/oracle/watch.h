@@ -3,6 +3,7 @@
  * the messages that arrive. */
 #pragma once
 
+#include "tests/sim/oracle/group_wait.h"
 #include "tests/sim/oracle/reports.h"
 
 enum {
@@ -18,7 +19,6 @@ enum {
 
 /* A position in the escalation. ACKNOWLEDGER is the page about new alerts. */
 enum level { NO_LEVEL, PRIMARY, SECONDARY, ROOT, ASSIGNEE, ACKNOWLEDGER, LEVELS };
-enum answer { NO, MAYBE, YES };
 #define ANYONE ((1U << USERS) - 1)
 
 /* A message that is owed. */
@@ -59,6 +59,9 @@ struct watch {
     const struct reports *reports, *cause_reports;
     const struct source *source; /* For KIND_SYMPTOM. */
     struct source *as_source;    /* For KIND_CAUSE. */
+    struct wait_survey *survey;  /* NULL if group_wait is 0. */
+    struct expected_wait group_wait;
+    bool records_wait; /* These readings go into the survey. */
     struct verdict *verdict;
     int now;
     int lost_at; /* When a failure made the expected state useless, or NEVER. */

@@ -319,7 +319,8 @@ static void build_answered(struct pair *p)
 {
     const struct organization *org = &p->plain.org;
     struct event first = {.t = 20, .verb = FIRE, .incident = STORY}, second = first;
-    int answered_at = first.t + org->wait[TEAM_DB] + draw_between(&p->rand, 10, 400);
+    int paged_at = first.t + (int)max_i64(org->wait[TEAM_DB], org->group_wait);
+    int answered_at = paged_at + draw_between(&p->rand, 10, 400);
     int span = draw_percent(&p->rand, 40) ? draw_between(&p->rand, 60, 600) : 0;
     int lasts = span > 0 ? span : org->ack_timeout > 0 ? org->ack_timeout : NEVER;
     int fires_until = answered_at;

@@ -130,6 +130,7 @@ struct record story_generate(uint64_t seed, bool is_on_standby)
 
     rand_seed(&rand, seed);
     draw_policies(&rand, &story.org);
+    story.org.group_wait = group_wait_of_seed(seed);
     if (is_on_standby) {
         story.org.standby_user = ULI;
         story.org.standby_delay = draw_between(&rand, 70, 200);
