@@ -294,6 +294,9 @@ void promises_check(struct watch *w)
         w->begins = (int)max_i64(w->begins, w->now);
     if (w->step.check != NULL && (w->paging != YES || is_paused(w)))
         w->step.due = (int)max_i64(w->step.due, w->now + 1 + w->step.wait_step);
+    /* M2: A firing at an unreachable site does not use up the wait for new firings. */
+    if (w->step.check != NULL && is_paused(w))
+        w->step.due = (int)max_i64(w->step.due, w->now + 1 + w->step.wait);
     if (waits_for_group(w))
         w->step.due = (int)max_i64(w->step.due, w->now + 1);
     if (w->step.check != NULL)
