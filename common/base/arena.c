@@ -146,6 +146,41 @@ struct str arena_str(struct arena *a, struct str s)
     return (struct str){.p = p, .n = s.n};
 }
 
+/* A fast path for formats that only join strings with %s and %.*s, as most keys do. Returns the
+ * length, or -1 if the format has another conversion or the result does not fit. */
+static int join_strings(char *to, size_t size, const char *fmt, va_list ap)
+{
+    size_t n = 0;
+
+    for (; *fmt != '\0' && n < size; fmt++) {
+        size_t max = size - n;
+
+        if (*fmt != '%') {
+            to[n++] = *fmt;
+            continue;
+        }
+        if (fmt[1] == '.' && fmt[2] == '*') {
+            int precision = va_arg(ap, int);
+
+            if (precision >= 0 && (size_t)precision < max)
+                max = (size_t)precision;
+            fmt += 2;
+        }
+        const char *text = *++fmt == 's' ? va_arg(ap, const char *) : NULL;
+
+        if (text == NULL)
+            return -1;
+        size_t length = strnlen(text, max);
+
+        memcpy(to + n, text, length);
+        n += length;
+    }
+    if (n == size)
+        return -1;
+    to[n] = '\0';
+    return (int)n;
+}
+
 struct str arena_fmt(struct arena *a, const char *fmt, ...)
 {
     char small[256];
@@ -154,8 +189,12 @@ struct str arena_fmt(struct arena *a, const char *fmt, ...)
     int n;
 
     va_start(ap, fmt);
+    n = join_strings(small, sizeof(small), fmt, ap);
+    va_end(ap);
+    va_start(ap, fmt);
     va_copy(ap_copy, ap);
-    n = vsnprintf(small, sizeof(small), fmt, ap);
+    if (n < 0)
+        n = vsnprintf(small, sizeof(small), fmt, ap);
     va_end(ap);
     assert(n >= 0);
     p = arena_alloc_raw(a, (size_t)n + 1);

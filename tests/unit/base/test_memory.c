@@ -213,9 +213,24 @@ static void error_list_size_is_limited(void **state UNUSED)
     assert_int_equal(m.left_out, 0);
 }
 
+static void joined_strings_match_printf(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    char text[300] = {0}, expected[400];
+
+    memset(text, 'x', sizeof(text) - 1);
+    for (int n = -1; n < 310; n++) {
+        assert_true(snprintf(expected, sizeof(expected), "<%.*s/%s>", n, text, "end") > 0);
+        assert_string_equal(arena_fmt(a, "<%.*s/%s>", n, text, "end").p, expected);
+    }
+    assert_str_eq(arena_fmt(a, "%.*s|%s", 3, "a\0b", ""), "a|");
+    assert_str_eq(arena_fmt(a, "%s %.*f%%", "a", 1, 0.5), "a 0.5%");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(joined_strings_match_printf),
         cmocka_unit_test(arena_allocations_are_zeroed_aligned_and_disjoint),
         cmocka_unit_test(arena_strings_are_nul_terminated),
         cmocka_unit_test(buffer_keeps_a_prefix_when_it_overflows),
