@@ -117,7 +117,9 @@ bool firing_set_has(const struct firing_set *s, const struct firing *f)
         return true;
     if (!firing_set_rows_apply(s, f))
         return false;
-    return stream_cursors_has(&s->rows, f->stream, f->first.epoch, f->first.episode) ||
+    if (stream_cursors_has(&s->rows, f->stream, f->first.epoch, f->first.episode))
+        return true;
+    return episode_id_cmp(f->first, f->last) != 0 &&
            stream_cursors_has(&s->rows, f->stream, f->last.epoch, f->last.episode);
 }
 

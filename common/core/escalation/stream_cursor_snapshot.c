@@ -36,11 +36,13 @@ static bool has_rows(const struct stream_cursor *s, uint64_t epoch, struct curso
 {
     if (s->epoch != epoch)
         return s->epoch > epoch; /* A newer epoch repeats the state of the earlier ones. */
-    VEC_EACH (&s->windows, const struct cursor_window, w) {
-        if (rows.from >= w->from && rows.to <= w->to)
+    if (rows.to <= s->cursor)
+        return true;
+    for (size_t n = s->windows.n; n > 0 && rows.to <= s->windows.v[n - 1].to; n--) {
+        if (rows.from >= s->windows.v[n - 1].from)
             return true;
     }
-    return rows.to <= s->cursor;
+    return false;
 }
 
 /* ---- adding rows ---- */
@@ -146,10 +148,16 @@ void stream_cursors_add_all(struct stream_cursors *k, const struct stream_cursor
 
 /* ---- queries ---- */
 
+static int compare_uuid(const void *uuid, const void *cursor)
+{
+    return strcmp(uuid, ((const struct stream_cursor *)cursor)->uuid);
+}
+
 bool stream_cursors_has(const struct stream_cursors *k, const char *uuid, uint64_t epoch,
                         uint64_t seq)
 {
-    const struct stream_cursor *s = find(k, str_from(uuid));
+    const struct stream_cursor *s =
+        k->n > 0 ? bsearch(uuid, k->v, k->n, sizeof(*k->v), compare_uuid) : NULL;
 
     return s != NULL && has_rows(s, epoch, (struct cursor_window){seq, seq});
 }

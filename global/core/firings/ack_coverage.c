@@ -33,29 +33,45 @@ static bool is_snoozed(const struct ack *a, const struct report *report)
                               report->joined.episode);
 }
 
+/* A report, with the values that are the same for each ack that it is compared with. */
+struct candidate {
+    const struct report *report;
+    struct firing firing;
+    bool has_peers;
+};
+
 static bool covers(const struct global *g, const struct incident *i, const struct ack *a,
-                   const struct report *report)
+                   const struct candidate *c)
 {
+    const struct report *report = c->report;
+
     if (ack_coverage_is_total(i, a))
         return true;
     /* A snooze stays in the list after its end if only the alerts of other answers are firing. */
     if (a->snooze_ms > 0 && report->firing.began_mono_ms < ack_snooze_end_mono(a) &&
         is_snoozed(a, report))
         return true;
-    return !a->lapsed &&
-           (report_is_in_set(g, report, &a->firings) || older_ack_covers(g, a, report));
+    if (a->lapsed)
+        return false;
+    if (c->has_peers ? report_is_in_set(g, report, &a->firings)
+                     : firing_set_has(&a->firings, &c->firing))
+        return true;
+    return !a->lists_episodes && older_ack_covers(g, a, report);
 }
 
 /* Without a snooze, all acks end together, so the first one that covers the alert stands for all.
- */
+ * The search begins with the newest ack, which usually covers all alerts of the earlier ones. */
 static uint64_t covering_acks(const struct global *g, const struct incident *i,
-                              const struct report *report)
+                              const struct report *report, bool has_snooze)
 {
-    bool has_snooze = ack_list_has_snooze(&i->facts.shared.acks);
+    const struct candidate c = {report, report_firing(report),
+                                report_next_peer(report, NULL) != NULL};
     uint64_t ret = 0;
 
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (a->revoked || !covers(g, i, a, report))
+    for (size_t n = i->facts.shared.acks.n; n-- > 0;) {
+        const struct ack *a = &i->facts.shared.acks.v[n];
+
+        if (a->revoked || !covers(g, i, a, &c))
             continue;
         if (!has_snooze)
             return ACKS_ALL;
@@ -119,11 +135,12 @@ static void set_new(struct incident *i, struct report *report, bool is_new)
         i->facts.shared.new_alerts.since_mono_ms = 0;
 }
 
-static void update_report(struct global *g, struct incident *i, struct report *report)
+static void update_report(struct global *g, struct incident *i, struct report *report,
+                          bool has_snooze)
 {
     bool needs_page;
 
-    set_covered(i, report, covering_acks(g, i, report));
+    set_covered(i, report, covering_acks(g, i, report, has_snooze));
     needs_page = !report->covered && report_is_pageable(report) && incident_has_ack(i);
     if (!needs_page)
         report->firing.uncovered_mono_ms = 0;
@@ -135,16 +152,18 @@ static void update_report(struct global *g, struct incident *i, struct report *r
 
 void ack_coverage_update_report(struct global *g, struct incident *i, struct report *report)
 {
+    bool has_snooze = ack_list_has_snooze(&i->facts.shared.acks);
+
     /* An ack can arrive before the episode that it was given for. */
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->outlived && !a->revoked && report_rules_out_gap(report) &&
             report_episode_is_in_set(report, &a->firings))
             facts_age_answer(&i->facts, a, false, false);
     }
-    update_report(g, i, report);
+    update_report(g, i, report, has_snooze);
     for (struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (p->incident == i && !p->covered)
-            update_report(g, i, p);
+            update_report(g, i, p, has_snooze);
     }
 }
 
@@ -156,10 +175,11 @@ void ack_coverage_leave(struct report *report)
 
 void ack_coverage_review(struct global *g, struct incident *i)
 {
+    bool has_snooze = ack_list_has_snooze(&i->facts.shared.acks);
     struct report *report;
 
     TAILQ_FOREACH (report, &i->reports, incident_link)
-        update_report(g, i, report);
+        update_report(g, i, report, has_snooze);
 }
 
 void incident_on_heir(struct global *g, struct report *report, const struct stream *heir,

@@ -64,7 +64,7 @@ static void revoke_if_triggered(struct global *g, struct incident *i, struct out
     bool any = false;
 
     VEC_EACH (&i->facts.shared.acks, const struct ack, a)
-        any |= !a->revoked && str_starts(str_from(a->id), STR(SENDER_ACK_PREFIX));
+        any |= !a->revoked && memcmp(a->id, SENDER_ACK_PREFIX, strlen(SENDER_ACK_PREFIX)) == 0;
     if (!any)
         return;
     TAILQ_FOREACH (report, &i->holding, holding_link) {

@@ -15,7 +15,10 @@ bool answers_exist(const struct shared_incident *facts)
 /* M4: a run ends when an answer covers any of its firings. */
 bool answers_stop_run(const struct shared_incident *facts)
 {
-    VEC_EACH (&facts->acks, const struct ack, a) {
+    /* The answer for the current run is usually the last one. */
+    for (size_t n = facts->acks.n; n-- > 0;) {
+        const struct ack *a = &facts->acks.v[n];
+
         if (!a->revoked && (facts->new_alerts.n == 0 || a->run >= facts->at.run))
             return true;
     }
@@ -49,11 +52,13 @@ static int64_t expiry_of(const struct ack_list *l, uint64_t acks, int64_t timeou
 
     if (snooze != NULL)
         return ack_snooze_end_mono(snooze);
+    if (timeout_ms <= 0)
+        return NOT_DUE;
     VEC_EACH (l, const struct ack, a) {
         if (!a->revoked)
             newest_ms = max_i64(newest_ms, a->at_mono_ms);
     }
-    return timeout_ms > 0 ? newest_ms + timeout_ms : NOT_DUE;
+    return newest_ms + timeout_ms;
 }
 
 /* R6: no answer expires while the policy is escalating for other firings. */
@@ -210,6 +215,8 @@ void rule_missed_answer(const struct decide_input *in, struct new_facts *ret)
 /* R6: an answer ends when its user is removed. */
 void rule_removed_user(const struct decide_input *in, struct new_facts *ret)
 {
+    const char *checked = NULL; /* Consecutive answers are usually from the same user. */
+
     if (in->facts->resolved)
         return;
     VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
@@ -218,6 +225,9 @@ void rule_removed_user(const struct decide_input *in, struct new_facts *ret)
         /* A name that was never in the configuration has not been removed from it. */
         if (!a->by_user)
             continue;
+        if (checked != NULL && a->user != NULL && strcmp(a->user, checked) == 0)
+            continue;
+        checked = a->user;
         if (user_is(in, str_from(a->user), USER_HAS_ACCESS))
             continue;
         end_answer(in, a, ret);

@@ -158,6 +158,8 @@ static bool ends_later(const struct ack *a, const struct ack *b)
 
 const struct ack *ack_list_snooze_of(const struct ack_list *l, uint64_t acks)
 {
+    if (!ack_list_has_snooze(l))
+        return NULL;
     const struct ack *first = replacing_snooze(l, acks), *ret = first;
     int64_t newest_wall_ms = INT64_MIN;
 
