@@ -139,6 +139,27 @@ static bool awaits_backlog(const struct report *report)
            stream_connected(report->stream);
 }
 
+static bool is_from_lost_site(const struct incident *i, const struct report *report)
+{
+    return report->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1;
+}
+
+/* A shortcut for large incidents. One report that began early enough rules out a gap, and the first
+ * report of each site is usually its oldest. */
+static bool first_reports_rule_out_gap(const struct incident *i)
+{
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        const struct report *report = first->report;
+
+        if (report->firing.episode.from_mono_ms > i->activity.v[0].to_mono_ms)
+            continue;
+        if (!report_is_bystander(report) && !report_is_contradicted(report) &&
+            !is_from_lost_site(i, report))
+            return true;
+    }
+    return false;
+}
+
 struct incident_gap gaps_find(const struct global *g, const struct incident *i)
 {
     const struct incident_activity *l = &i->activity;
@@ -149,7 +170,7 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
     const struct report *report;
 
     if (l->n == 0 || incident_involved_count(i) == 0 ||
-        i->newest_episode_mono_ms <= l->v[0].to_mono_ms)
+        i->newest_episode_mono_ms <= l->v[0].to_mono_ms || first_reports_rule_out_gap(i))
         return none;
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         int64_t began_ms = report->firing.episode.from_mono_ms;
@@ -158,7 +179,7 @@ struct incident_gap gaps_find(const struct global *g, const struct incident *i)
             continue;
         if (report_is_contradicted(report)) {
             is_disputed |= !report->doubted && stream_connected(report->stream);
-        } else if (report->stream->unreachable_pager[0] != '\0' && i->firing_sites.n > 1) {
+        } else if (is_from_lost_site(i, report)) {
             stale_heard_ms = max_i64(stale_heard_ms, report->stream->last_heard_mono_ms);
         } else if (began_ms <= l->v[0].to_mono_ms || awaits_backlog(report)) {
             return none;
