@@ -372,6 +372,7 @@ static bool is_outdated_resend(const struct global *g, struct stream *s,
     if (report != NULL && (report->s.epoch != row->was_epoch ? report->s.epoch > row->was_epoch
                                                              : report->s.seq > row->was_seq))
         return true;
+    reported.alert_id = firing_alert_id(str_from(s->site->name), row->fp);
     return row->kind->apply == apply_episode && incident_ended_since(g, &reported, a);
 }
 

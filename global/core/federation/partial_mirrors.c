@@ -65,7 +65,7 @@ static void index_alerts(struct splitter *s, const struct incident *i)
         struct str name = str_from(report->stream->site->name);
         uint64_t site = site_id(report->stream->site);
 
-        *VEC_PUSH(&s->alerts) = (struct alert_site){firing_alert_id(name, report->fp), site};
+        *VEC_PUSH(&s->alerts) = (struct alert_site){report->alert_id, site};
         if (i->facts.shared.forced)
             *VEC_PUSH(&s->alerts) = (struct alert_site){
                 standby_site_firing_id(name, report->fp, report->s.starts_wall_ms), site};

@@ -87,7 +87,7 @@ static void set_covered(struct incident *i, struct report *report, uint64_t acks
     report->answers = (struct firing_answers){.acks = report->holds_open ? acks : 0,
                                               .is_suppressed = !report_is_pageable(report)};
     ack_list_count_firing(&i->facts.shared.acks, report->answers, 1);
-    firing_index_rehash(i, report);
+    firing_index_update(i, report);
 }
 
 bool report_is_in_gap(const struct global *g, const struct incident *i, const struct report *report)
@@ -204,10 +204,10 @@ void incident_on_heir(struct global *g, struct report *report, const struct stre
 
 bool ack_coverage_is_complete(const struct incident *i)
 {
-    const struct report *report;
+    const struct report *report = NULL;
 
-    TAILQ_FOREACH (report, &i->holding, holding_link) {
-        if (!report->covered && !report_was_always_left_out(report))
+    while ((report = firing_index_next_uncovered(i, report)) != NULL) {
+        if (!report_was_always_left_out(report))
             return false;
     }
     return true;

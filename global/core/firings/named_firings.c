@@ -2,6 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/firings/ack_coverage.h"
+#include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
@@ -226,11 +227,11 @@ void named_note_report(struct global *g, struct incident *i, struct report *repo
 
 void named_review(const struct global *g, struct incident *i)
 {
-    const struct report *report;
+    const struct report *report = NULL;
 
     if (i->unnamed_since_mono_ms == 0)
         return;
-    TAILQ_FOREACH (report, &i->holding, holding_link) {
+    while ((report = firing_index_next_uncovered(i, report)) != NULL) {
         if (named_awaits_page(g, i, report))
             return;
     }
@@ -249,10 +250,10 @@ static bool stays_suppressed(const struct global *g, const struct report *report
 
 bool named_all_are_new(const struct global *g, const struct incident *i)
 {
-    const struct report *report;
+    const struct report *report = NULL;
 
-    TAILQ_FOREACH (report, &i->holding, holding_link) {
-        if (!report->covered && !stays_suppressed(g, report) && named_includes(g, i, report))
+    while ((report = firing_index_next_uncovered(i, report)) != NULL) {
+        if (!stays_suppressed(g, report) && named_includes(g, i, report))
             return false;
     }
     return i->unnamed_since_mono_ms != 0;

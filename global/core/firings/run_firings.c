@@ -5,6 +5,7 @@
 #include "global/core/config/config.h"
 #include "global/core/firings/named_firings.h"
 #include "global/core/firings/unrelayed_peers.h"
+#include "global/core/incident/firing_by_site.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/reported_alerts.h"
 
@@ -20,9 +21,9 @@ static bool needs_answer(const struct report *report)
 static int64_t oldest_unnamed_mono(const struct incident *i)
 {
     int64_t oldest_ms = TIME_NEVER;
-    const struct report *report;
+    const struct report *report = NULL;
 
-    TAILQ_FOREACH (report, &i->holding, holding_link) {
+    while ((report = firing_index_next_uncovered(i, report)) != NULL) {
         const struct report_firing *f = &report->firing;
 
         if (needs_answer(report))
@@ -147,10 +148,10 @@ static struct steady_firing find_steady(const struct global *g, const struct inc
 {
     bool is_answered = incident_acked(i);
     int64_t since_ms = TIME_NEVER;
-    const struct report *report;
+    const struct report *report = NULL;
 
-    TAILQ_FOREACH (report, &i->holding, holding_link) {
-        if (!needs_answer(report) || report->firing.steady_mono_ms >= since_ms)
+    while ((report = firing_index_next_steady(i, report, since_ms)) != NULL) {
+        if (!needs_answer(report))
             continue;
         if (is_answered || !named_includes(g, i, report))
             since_ms = min_i64(since_ms, steady_since_mono(g, i, report));

@@ -1,5 +1,6 @@
 #include "global/core/incident/firing_by_site.h"
 
+#include "common/base/heap_walk.h"
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"
 #include "global/core/sites/reported_alerts.h"
@@ -50,6 +51,21 @@ const struct report *firing_index_next_group(const struct report *report)
     return next;
 }
 
+const struct report *firing_index_next_steady(const struct incident *i, const struct report *after,
+                                              int64_t mono_ms)
+{
+    struct heap_node *next =
+        heap_walk(&i->uncovered, after != NULL ? &after->uncovered : NULL, mono_ms);
+
+    return next != NULL ? CONTAINER_OF(next, struct report, uncovered) : NULL;
+}
+
+const struct report *firing_index_next_uncovered(const struct incident *i,
+                                                 const struct report *after)
+{
+    return firing_index_next_steady(i, after, TIME_NEVER);
+}
+
 static void add_report(struct incident *i, struct report *report, size_t at)
 {
     if (!is_site_at(i, at, report->stream->site)) {
@@ -75,8 +91,20 @@ static void remove_report(struct incident *i, struct report *report, size_t at)
         VEC_CLEAR(&i->firing_sites);
 }
 
-void firing_index_rehash(struct incident *i, struct report *report)
+static void update_uncovered(struct incident *i, struct report *report)
 {
+    if (report->held && !report->covered) {
+        heap_set(&i->uncovered, &report->uncovered, report->firing.steady_mono_ms);
+    } else if (heap_has(&report->uncovered)) {
+        heap_remove(&i->uncovered, &report->uncovered);
+        if (i->uncovered.n == 0)
+            heap_clear(&i->uncovered);
+    }
+}
+
+void firing_index_update(struct incident *i, struct report *report)
+{
+    update_uncovered(i, report);
     i->holding_hash -= report->episode_hash;
     i->returned_hash -= report->counts_as_returned ? report->episode_hash : 0;
     report->episode_hash = report->held ? hash_mix(report->fp, report->s.episode) : 0;
@@ -94,7 +122,7 @@ void firing_index_set(struct incident *i, struct report *report, bool held)
         report_is_left_out(report) || report->suppression.ended_wall_ms > i->opened_wall_ms;
     i->inhibition.has_alerts |= held && report_is_inhibited(report);
     report->held = held;
-    firing_index_rehash(i, report);
+    firing_index_update(i, report);
     if (held)
         i->newest_episode_mono_ms =
             max_i64(i->newest_episode_mono_ms, report->firing.episode.from_mono_ms);

@@ -126,6 +126,8 @@ struct incident {
     /* Hashes of the episodes in `holding`, and of those among them that an ack covers although they
      * began after their report joined. */
     uint64_t holding_hash, returned_hash;
+    /* The reports in `holding` that no ack covers, ordered by `firing.steady_mono_ms`. */
+    struct heap uncovered;
     struct {
         struct firing_site {
             const struct site *site;

@@ -68,6 +68,7 @@ void incident_free(struct incident *i)
     VEC_CLEAR(&i->known_as);
     timeline_clear(&i->timeline);
     VEC_CLEAR(&i->firing_sites);
+    heap_clear(&i->uncovered);
 
     free(i->rule_name);
     free(i->title);

@@ -372,7 +372,7 @@ struct firing report_firing(const struct report *report)
 {
     return (struct firing){
         .stream = report->stream->uuid,
-        .alert = firing_alert_id(str_from(report->stream->site->name), report->fp),
+        .alert = report->alert_id,
         .first = report->firing.first,
         .last = report->firing.last,
         .first_starts_wall_ms = unique_start(report, report->firing.first_starts_wall_ms),

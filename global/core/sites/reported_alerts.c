@@ -137,6 +137,7 @@ static struct report *report_make(struct global *g, struct stream *s, uint64_t f
     struct report *report = xcalloc(1, sizeof(*report));
 
     report->fp = fp;
+    report->alert_id = firing_alert_id(str_from(s->site->name), fp);
     report->orphan_mono_ms = -1;
     add_to_stream(g, report, s);
     return report;

@@ -87,6 +87,7 @@ struct report_suppression {
 struct report {
     struct stream *stream; /* Determines the report's site. */
     uint64_t fp;
+    uint64_t alert_id; /* The firing_alert_id of the site and `fp`, which never change. */
     struct report_state s;
     struct report_texts *texts;
     struct report_firing firing;
@@ -143,6 +144,7 @@ struct report {
     /* Links the report into its incident's `holding` list while `held` is set. Managed by the
      * incident code. */
     TAILQ_ENTRY(report) holding_link;
+    struct heap_node uncovered; /* Entry in its incident's heap of the same name. */
     bool held;
     bool ended; /* The report is in the list of resolved reports, through `ended_link`. */
     bool counts_as_returned; /* `episode_hash` is part of the incident's `returned_hash`. */

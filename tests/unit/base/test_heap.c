@@ -2,6 +2,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/heap.h"
+#include "common/base/heap_walk.h"
 #include "common/base/now.h"
 #include "common/base/rand.h"
 
@@ -75,11 +76,37 @@ static void equal_deadlines_keep_insertion_order(void **state UNUSED)
     heap_clear(&h);
 }
 
+static void assert_walk(const struct heap *h, const struct heap_node *nodes, int64_t limit_ms)
+{
+    unsigned visits[64] = {0};
+
+    for (const struct heap_node *n = NULL; (n = heap_walk(h, n, limit_ms)) != NULL;)
+        visits[n - nodes]++;
+    for (size_t i = 0; i < h->n; i++)
+        assert_int_equal(visits[i], nodes[i].at_ms < limit_ms);
+}
+
+static void walk_visits_each_early_node_once(void **state UNUSED)
+{
+    struct heap_node nodes[64] = {0};
+    struct heap h;
+
+    heap_init(&h);
+    for (size_t i = 0; i < ARRAY_SIZE(nodes); i++) {
+        for (int64_t limit_ms = 0; limit_ms <= 23; limit_ms++)
+            assert_walk(&h, nodes, limit_ms);
+        assert_ptr_equal(heap_walk(&h, NULL, TIME_NEVER), heap_first(&h));
+        heap_set(&h, &nodes[i], (int64_t)((i + 1) * 17 % 23));
+    }
+    heap_clear(&h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(heap_matches_a_linear_search),
         cmocka_unit_test(equal_deadlines_keep_insertion_order),
+        cmocka_unit_test(walk_visits_each_early_node_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
