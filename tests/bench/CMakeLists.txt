@@ -21,6 +21,8 @@ target_link_libraries(bench_counted PRIVATE edge_core io)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_test(NAME bench_counts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/count $<TARGET_FILE:bench_counted>)
     set_tests_properties(bench_counts PROPERTIES LABELS bench TIMEOUT ${TOCSIN_IDLE_TIMEOUT} SKIP_RETURN_CODE 77 PROCESSORS 2)
+    add_test(NAME bench_incident_growth COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/incident_growth --only-if-long $<TARGET_FILE:tocsinctl>)
+    set_tests_properties(bench_incident_growth PROPERTIES LABELS bench TIMEOUT ${TOCSIN_IDLE_TIMEOUT} SKIP_RETURN_CODE 77 PROCESSORS 2)
 endif()
 
 add_executable(bench_scale scale.c scale_net.c)
