@@ -180,6 +180,15 @@ static struct decide_policy policy_of(const struct global *g, const struct incid
     return ret;
 }
 
+/* M2: the wait only delays the first page, which the sites would otherwise have caused. */
+static bool lost_sites_during_wait(const struct global *g, const struct incident *i)
+{
+    int64_t until_ms = group_wait_until_mono(g, i);
+
+    return i->facts.shared.at.step < 0 && until_ms != 0 &&
+           until_ms > unreachable_silent_mono(i) - node_config(g)->silent_after_ms;
+}
+
 static void add_wake_up_input(const struct global *g, const struct incident *i,
                               struct decide_input *in)
 {
@@ -195,7 +204,8 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
         !i->facts.resolved && !in->firings.is_suppressed && incident_is_unreachable(g, i);
     if (!in->sites.are_unreachable)
         return;
-    in->sites.hold = i->rule != NULL && i->rule->hold_on_site_silent;
+    in->sites.hold =
+        i->rule != NULL && i->rule->hold_on_site_silent && !lost_sites_during_wait(g, i);
     in->sites.silent_ms = unreachable_silent_mono(i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first)
         in->sites.were_heard |= first->site->last_heard_mono_ms > i->step_received_mono_ms &&

@@ -143,6 +143,22 @@ static void a_target_ends_the_wait_of_its_source(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_site_that_is_lost_during_the_wait_does_not_hold_the_first_page(void **state UNUSED)
+{
+    struct world w;
+
+    start(&w, RECEIVERS TEAMS POLICIES
+          "group_wait: 2m\n"
+          "rules: [{name: held, matchers: [alertname=A], on_site_silent: hold}]\n");
+    FIRE(&w, 1, .name = "A");
+    for (int second = 0; second < 600; second++) {
+        advance(&w, MS_PER_S);
+        deliver_all(&w);
+    }
+    assert_int_equal(pages_to(&w, PAGER), 1);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -154,6 +170,7 @@ int main(void)
         cmocka_unit_test(a_suppressed_alert_does_not_use_up_the_wait),
         cmocka_unit_test(an_alarm_and_a_request_do_not_wait),
         cmocka_unit_test(a_target_ends_the_wait_of_its_source),
+        cmocka_unit_test(a_site_that_is_lost_during_the_wait_does_not_hold_the_first_page),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
