@@ -84,7 +84,8 @@ def test_what_is_over_neither_comes_again_nor_crowds_out_an_ack(cluster):
         assert matching(c, node, "") == INCIDENTS
 
     post(c, late)
-    wait_for("their pages", 120, lambda: len(receiver.pages()) >= INCIDENTS + len(late), every=0.2)
+    # R12: a page that has no response when its node is killed is rightly sent again.
+    wait_for("their pages", 120, lambda: metric(c, holder, "tocsin_global_pages_total") >= INCIDENTS + len(late), every=0.2)
     ids = {i["title"]: i["id"] for i in c.incidents(holder, "?state=open&limit=100")}
     for name in late[:20]:
         ack = f"/api/v1/incidents/{ids[name]}/ack"
