@@ -162,13 +162,13 @@ static bool has_rows_in_transit(const struct stream *s)
     return s->high_epoch == stream_known(s)->epoch && s->high > stream_known(s)->cursor;
 }
 
-/* A request from the beginning of an outage can be the first to arrive when the link returns. */
-static bool arrived_with_reconnect(const struct global *g, const struct report *report)
+/* The report may have waited for group_wait when the outage began. A request from that time can
+ * also be the first to arrive when the link returns. */
+static bool may_predate_outage(const struct global *g, const struct report *report)
 {
     const struct site *site = report->stream->site;
 
     return site_backlog_since(g, site) < node_now(g).mono_ms &&
-           report->opened_mono_ms >= site->outage_end_mono_ms &&
            report->opened_mono_ms <= site->duty_since_mono_ms;
 }
 
@@ -187,8 +187,8 @@ int64_t incident_backlog_mono(const struct global *g, const struct incident *i)
         /* The wait applies only just after this node has received paging duty. */
         if (!s->site->duty || until_ms <= node_now(g).mono_ms)
             continue;
-        /* A first page waits only if its report may have been delayed by the site's outage. */
-        if (i->facts.shared.at.step < 0 && !arrived_with_reconnect(g, report))
+        /* A first page waits only if its report may be older than the site's outage. */
+        if (i->facts.shared.at.step < 0 && !may_predate_outage(g, report))
             continue;
         /* The alert's resolve may be about to arrive. */
         if (is_from_backup || has_rows_in_transit(s) || report_resolved_elsewhere(report) != NULL)

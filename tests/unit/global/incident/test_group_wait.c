@@ -159,6 +159,25 @@ static void a_site_that_is_lost_during_the_wait_does_not_hold_the_first_page(voi
     world_clear(&w);
 }
 
+static void after_an_outage_the_first_page_waits_for_announced_updates(void **state UNUSED)
+{
+    for (int resolves = 0; resolves < 2; resolves++) {
+        struct world w;
+
+        start(&w, CONFIG);
+        FIRE(&w, 1, .name = "A");
+        for (int second = 0; second < 50; second++)
+            advance(&w, MS_PER_S);
+        grant_with_high(&w, fra_e1, UUID_A, 2);
+        advance(&w, 200);
+        if (resolves)
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        advance(&w, 800);
+        assert_int_equal(pages_to(&w, PAGER), !resolves);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +190,7 @@ int main(void)
         cmocka_unit_test(an_alarm_and_a_request_do_not_wait),
         cmocka_unit_test(a_target_ends_the_wait_of_its_source),
         cmocka_unit_test(a_site_that_is_lost_during_the_wait_does_not_hold_the_first_page),
+        cmocka_unit_test(after_an_outage_the_first_page_waits_for_announced_updates),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
