@@ -14,6 +14,7 @@
 #include "global/core/lifecycle/standby_hold.h"
 #include "global/core/lifecycle/suppressed_alerts.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/delivery_reports.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/reconcile.h"
 #include "global/core/paging/targets.h"
@@ -128,6 +129,9 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
             if (phase_policy(g, i, i->facts.shared.at.phase)->ack_timeout_ms !=
                     i->mirrored_ack_timeout_ms ||
                 standby_hold_has_changed(g, i))
+                incident_changed(g, i);
+            /* A gateway's report_timeout may have changed. */
+            if (missing_reports_review(g, i, out) != TIME_NEVER)
                 incident_changed(g, i);
             reconcile_schedule(g, i);
         }
