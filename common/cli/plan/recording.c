@@ -174,7 +174,7 @@ static void add_page(struct recording *r, const struct entry *e)
 
 static void add_incident_entry(struct recording *r, const struct entry *e)
 {
-    if (str_eq_c(e->what, "paged"))
+    if (STR_IS_ONE_OF(e->what, "paged", "page_unconfirmed"))
         add_page(r, e);
     else if (str_eq_c(e->what, "acknowledged"))
         (void)add_event(r, e, EVENT_ACKNOWLEDGED, e->user);

@@ -8,7 +8,8 @@
 
 /* The entry types to request. Every node records all alerts, but only its own actions and pages. */
 #define RECORDING_TYPES_OF_EACH_NODE \
-    "acknowledged,unacknowledged,resolved,escalated,responder,reassigned,paged,dropped"
+    "acknowledged,unacknowledged,resolved,escalated,responder,reassigned,paged," \
+    "page_unconfirmed,dropped"
 #define RECORDING_TYPES "alert,muted,unmuted,site,configuration," RECORDING_TYPES_OF_EACH_NODE
 
 enum event_kind {
