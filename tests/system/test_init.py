@@ -285,7 +285,9 @@ def test_a_setup_is_healthy_once_prometheus_is_connected(tmp_path):
     (setup / "prometheus.yml").write_text("global: {evaluation_interval: 1s}\n" + (setup / "prometheus.dc1.yml").read_text())
 
     def status():
-        return subprocess.run([setup / "tocsinctl", "status"], capture_output=True, text=True, check=False).stdout
+        text = subprocess.run([setup / "tocsinctl", "status"], capture_output=True, text=True, check=False).stdout
+        print(text)  # pytest shows it after a failure.
+        return text
 
     prometheus = None
     try:
