@@ -147,9 +147,9 @@ void standby_withdraw_pages(struct edge *e, struct standby_incident *i, struct o
 {
     struct standby_page *p;
 
-    standby_drop_pages(e, i, PAGES_UNSENT, out);
     TAILQ_FOREACH (p, &i->pages, link)
         p->is_withdrawn = true;
+    standby_drop_pages(e, i, PAGES_UNSENT, out);
 }
 
 void standby_mark_step_split(struct standby_incident *i)

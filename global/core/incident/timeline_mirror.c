@@ -307,13 +307,15 @@ static void gather_node(const struct global *g, const struct incident *i, struct
 static void gather_awaited_page(const struct message_fact *m, struct arena *a,
                                 struct gathered_entries *all)
 {
+    struct str who = arena_str(a, str_from(m->recipient));
+
     VEC_EACH (all, const struct gathered_entry, e) {
-        if (e->order_ms == m->awaited->order_ms && str_eq_c(e->event.who, m->recipient))
+        if (e->order_ms == m->awaited->order_ms && str_eq(e->event.who, who))
             return;
     }
     *VEC_PUSH(all) = (struct gathered_entry){.event = {.at_wall_ms = m->sent_wall_ms,
                                                        .what = STR("page unconfirmed"),
-                                                       .who = arena_str(a, str_from(m->recipient)),
+                                                       .who = who,
                                                        .text = STR_EMPTY},
                                              .order_ms = m->awaited->order_ms,
                                              .node = arena_str(a, str_from(m->awaited->node))};
