@@ -15,6 +15,7 @@ phase() {
 # start_job NAME COMMAND…: Runs a command or an exported function in the background, with its output in build/times/NAME.log. It gets
 # its own session, because the kernel divides CPU time among sessions first.
 start_job() {
+    : >"$times/$1.log" # await_jobs may open the file before the job has started.
     setsid --wait env --default-signal=INT,QUIT bash -uc '"$@"' "$@" >"$times/$1.log" 2>&1 </dev/null &
     job_pids[$1]=$!
 }
