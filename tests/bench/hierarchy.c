@@ -12,12 +12,15 @@
 #define ROWS_MAX 50    /* Maximum rows per batch. */
 #define WIDE_ALERTS 20 /* Alerts per site in the "wide" workload. */
 
-static const char config_text[] =
-    "receivers: [{name: sre, webhook_configs: [{url: 'http://sre/'}]}]\n"
-    "teams: [{name: root, escalation_policy: sre, roles: {primary: sre}}]\n"
-    "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n"
-    "cluster: {secret_file: key}\n"
-    "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n";
+#define CONFIG \
+    "receivers: [{name: sre, webhook_configs: [{url: 'http://sre/'}]}]\n" \
+    "teams: [{name: root, escalation_policy: sre, roles: {primary: sre}}]\n" \
+    "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n" \
+    "cluster: {secret_file: key}\n" \
+    "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
+
+/* Without a wait, the cost of an alert includes that of its page. */
+static const char config_text[] = CONFIG "group_wait: 0s\n";
 
 /* ---- workloads ---- */
 
@@ -48,6 +51,23 @@ static void run_storm(size_t size, size_t sites)
                      .alerts = {.n = size, .batch = ROWS_MAX}};
 
     meter_run(part_alerts, &p);
+    node_free(p.node, size);
+}
+
+static void part_wait(void *arg)
+{
+    const struct part *p = arg;
+
+    send_alerts(p->node, &p->alerts);
+    node_advance(p->node, TERM_MS);
+}
+
+static void run_wait(size_t size, size_t sites)
+{
+    struct part p = {.node = node_create("g1", CONFIG, sites),
+                     .alerts = {.n = size, .batch = ROWS_MAX}};
+
+    meter_run(part_wait, &p);
     node_free(p.node, size);
 }
 
@@ -163,6 +183,7 @@ const struct hierarchy_load hierarchy_loads[] = {
     {"sites", "incidents at one site, one after the other, while the others' edges poll", run_sites,
      200, 2, 10},
     {"storm", "incidents at one site, many at once", run_storm, 300, 1, 0},
+    {"wait", "incidents at one site that share the default group_wait", run_wait, 300, 1, 0},
     {"full", "incidents open beyond the bound of those that are kept", run_full, 300, 1, 0},
     {"join", "another node's mirrors and all alerts come to a node with an empty store", run_join,
      300, 1, 0},

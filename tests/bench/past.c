@@ -29,7 +29,8 @@ static const char config_text[] =
     "         notify: [{receiver: sms}, {receiver: modem}]}]\n"
     "teams: [{name: root, escalation_policy: sre}]\n"
     "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 5m}]}]\n"
-    "cluster: {secret_file: key}\n";
+    "cluster: {secret_file: key}\n"
+    "group_wait: 0s\n";
 
 struct subject {
     struct node *node;
