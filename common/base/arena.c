@@ -50,9 +50,9 @@ static void block_free(struct block *b)
 
 struct arena *arena_new(size_t block_bytes)
 {
-    struct arena *a = xcalloc(1, sizeof(*a));
+    struct arena *a = xmalloc(sizeof(*a)); /* In glibc, calloc bypasses the thread's cache. */
 
-    a->block_bytes = block_bytes != 0 ? block_bytes : BLOCK_BYTES_DEFAULT;
+    *a = (struct arena){.block_bytes = block_bytes != 0 ? block_bytes : BLOCK_BYTES_DEFAULT};
     return a;
 }
 

@@ -13,10 +13,12 @@ static void find_links(struct skip *s, const struct skip_node *node,
                        struct skip_node **path[SKIP_HEIGHT_MAX])
 {
     struct skip_node **links = s->first;
+    const struct skip_node *bound = NULL; /* The level above has already compared this node. */
 
     for (unsigned level = SKIP_HEIGHT_MAX; level-- > 0;) {
-        while (links[level] != NULL && s->compare(links[level], node) < 0)
+        while (links[level] != NULL && links[level] != bound && s->compare(links[level], node) < 0)
             links = links[level]->next;
+        bound = links[level];
         path[level] = &links[level];
     }
 }

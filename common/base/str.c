@@ -80,7 +80,12 @@ bool str_consume(struct str *s, char c)
 
 void str_copy(char *to, size_t size, struct str s)
 {
-    (void)snprintf(to, size, STR_FMT, STR_ARG(str_sub(s, 0, size)));
+    if (size == 0)
+        return;
+    s = str_sub(s, 0, size - 1);
+    if (s.n != 0)
+        memmove(to, s.p, s.n);
+    to[s.n] = '\0';
 }
 
 struct str str_trim(struct str s)

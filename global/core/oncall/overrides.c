@@ -432,7 +432,7 @@ struct schedule_overrides overrides_of(const struct global *g, const struct sche
 
 struct shift on_call(const struct global *g, const struct schedule *s)
 {
-    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct arena *a CLEARED_ARENA = arena_new(512);
 
     return schedule_at(s, overrides_of(g, s, a), node_now(g).wall_ms,
                        zones_of_templates(&node_context(g)->zones));
