@@ -44,6 +44,10 @@ class Trap(NamedTuple):
     def value(self, oid: str) -> str:
         return find_value(self.variables, oid)
 
+    def suffix(self, oid: str) -> str:
+        """Returns the rest of a variable's OID, which identifies a row of its table."""
+        return next((variable.oid[len(oid) + 1:] for variable in self.variables if mibs.is_within(variable.oid, oid)), "")
+
 
 def find_value(variables: list[Variable], oid: str) -> str:
     return next((variable.value for variable in variables if mibs.is_within(variable.oid, oid)), "")
@@ -111,6 +115,13 @@ def v1_trap_oid(enterprise: str, generic: str, specific: str) -> str:
     if int(generic) != ENTERPRISE_SPECIFIC:
         return f"{mibs.GENERIC_TRAPS}.{int(generic) + 1}"
     return f"{enterprise.removesuffix('.0')}.0.{specific.rpartition('.')[2]}"
+
+
+def v1_form(oid: str) -> str:
+    """Returns the OID with which an SNMPv2 trap arrives if a device sends it with SNMPv1."""
+    if mibs.is_within(oid, mibs.GENERIC_TRAPS, mibs.UPS_TRAPS):
+        return oid
+    return v1_trap_oid(mibs.parent(oid), str(ENTERPRISE_SPECIFIC), oid)
 
 
 def parse_source(line: str) -> str:

@@ -20,7 +20,7 @@ def send_events(config: TrapConfig, queue: TrapQueue) -> str:
     for item_id, (event, oids) in queue.waiting().items():
         if event.action == "heartbeat" or event.dedup_key in delayed_alerts:
             continue
-        key_file = config.setting("key_file", oids, config.key_file)
+        key_file = config.key_file_for(oids)
         lane = (key_file, event.action)
         if lane not in errors:
             key = ""

@@ -88,7 +88,7 @@ class TrapQueue:
 
     def _append_unless_repeated(self, item: TrapEvent) -> None:
         last = self.items.get(self.latest.get(item.event.dedup_key, 0))
-        if not last or (last.event.action, last.event.severity) != (item.event.action, item.event.severity):
+        if not last or (last.event.action, last.event.severity, last.oids) != (item.event.action, item.event.severity, item.oids):
             self._insert(next(self.ids), item)
 
     def _drop_one(self) -> None:

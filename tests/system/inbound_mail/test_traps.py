@@ -1,5 +1,6 @@
 """Follows the guide's traps through a real snmptrapd and two edges to the pages of a global node. Postfix does not run."""
 
+import collections
 import contextlib
 import itertools
 import json
@@ -16,6 +17,7 @@ from cluster import HOST, request, wait_for
 from device_site import EDGES, GLOBAL_YML, DeviceSite
 from mail_servers import PATIENCE_S, unpack
 from saved_mails import EXAMPLES, ROOT
+from trap_samples import SAMPLES, VENDOR_RULES, env_mon, link, neighbor
 
 GUIDE = (ROOT / "docs/team-leads/email-alerts.md").read_text()
 BLOCKS = [textwrap.dedent(block) for block in re.findall(r"(?s)```\w+\n(.*?) *```", GUIDE)]
@@ -36,6 +38,7 @@ class Site(DeviceSite):
         self.snmp = {**unpack(directory, "snmptrapd", "snmp"), "MIBS": "", "SNMP_PERSISTENT_DIR": f"{directory}/snmp",
                      "PATH": f"{ROOT}/deploy:{directory}/usr/sbin:{directory}/usr/bin:{os.environ['PATH']}"}
         example = (EXAMPLES / "traps.ini").read_text().replace("/etc/tocsin-trap", str(directory))
+        example = example.replace("[devices]", "[devices]\nrouter = 127.0.0.2 127.0.0.3") + VENDOR_RULES
         self.ini.write_text(re.sub("edges = .*", f"edges = {' '.join(self.edge_url('fra1', edge) for edge in EDGES)}", example))
         additions = f"createUser tocsin SHA-256 change-me-auth AES change-me-priv\npidFile {self.state}/snmptrapd.pid\n"
         (directory / "snmptrapd.conf").write_text((EXAMPLES / "snmptrapd.conf").read_text() + additions)
@@ -60,11 +63,19 @@ class Site(DeviceSite):
         command = command.replace("traps.fra1.example.org", f"{HOST}:{self.device_port}")
         return subprocess.check_output(command, shell=True, env=self.snmp, text=True)
 
-    def trap(self, version, oid, *variables, port=None):
+    def trap(self, version, oid, *variables, port=None, source=HOST):
         enterprise, _, number = oid.rpartition(".")
         header = f"{enterprise.removesuffix('.0')} 0.0.0.0 6 {number} ''" if version == "v1" else f"'' {oid}"
-        flags = f"{VERSIONS[version]} -Z {next(self.boots)},1"
+        if version == "v1" and enterprise == ".1.3.6.1.6.3.1.1.5":
+            header = f"'' 0.0.0.0 {int(number) - 1} 0 ''"
+        flags = f"{VERSIONS[version]} -Z {next(self.boots)},1 --clientaddr={source}"
         self.shell(f"snmptrap {flags} {HOST}:{port or self.device_port} {header} {shlex.join(map(str, variables))}")
+
+    def sample(self, trap, source, n=1, version="v2c"):
+        self.trap(version, *trap.format(n=n).split(), source=source)
+
+    def paged(self, name, status="firing"):
+        return [page for page in super().paged(name) if page["status"] == status]
 
     def summaries(self, text):
         """Returns the summaries that contain the text, once for each page."""
@@ -80,7 +91,8 @@ def site(tmp_path_factory):
     site = Site(tmp_path_factory.mktemp("site"))
     try:
         site.make_pki()
-        site.write_configs(GLOBAL_YML, json.dumps({"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}))
+        site.write_configs(GLOBAL_YML.replace("send_resolved: false", "send_resolved: true"),
+                           json.dumps({"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}))
         site.start_all()
         site.start_handler()
         yield site
@@ -98,6 +110,7 @@ def command_and_output(text):
 def test_the_guide_works_as_written(site):
     for name in ("senders.yml", "mail.ini", "traps.ini", "snmptrapd.conf"):
         assert (EXAMPLES / name).read_text() in BLOCKS, name
+    assert next(block for block in BLOCKS if "\nresolve.1" in block) in VENDOR_RULES
     command, output = command_and_output("--dry-run")
     assert site.shell(f"{command.strip()} --config {EXAMPLES}/mail.ini") == output
     assert "is valid" in site.shell(f"tocsin-trap --check --config {site.ini}")
@@ -184,6 +197,63 @@ def test_the_heartbeat_needs_snmptrapd_and_a_restart_loses_no_trap(site):
     site.handler.terminate()
     assert site.handler.wait(PATIENCE_S) == 0
     site.start_handler()
+
+
+def test_a_named_device_recovers_from_another_address(site):
+    site.sample(link(3), "127.0.0.3")
+    site.wait_for_page("router: linkDown")
+    site.sample(link(4), "127.0.0.2")
+    site.wait_for_resolve("router: linkDown")
+
+
+def test_a_recovery_resolves_an_alert_from_0_6_0(site):
+    event = {"routing_key": "key-of-devices", "event_action": "trigger",
+             "dedup_key": "127.0.0.3 .1.3.6.1.2.1.14.16.2.2 7e4d93d6aa0b0bc24aacae369645247b",
+             "payload": {"summary": "Before the upgrade", "source": "router", "severity": "critical"}}
+    assert request(site.edge_url("fra1", "e1") + "/v2/enqueue", event)[0] == 202
+    site.wait_for_page("Before the upgrade")
+    site.sample(neighbor(8), "127.0.0.2")
+    site.wait_for_resolve("Before the upgrade")
+
+
+def test_a_worse_temperature_pages_again(site):
+    for count, state in enumerate((2, 3), 1):
+        site.sample(env_mon(7, state), "127.0.0.4")
+        site.wait_for_page("127.0.0.4: Temperature problem", count)
+
+
+def test_only_the_failures_of_each_shipped_rule_page(site):
+    """Each rule gets its own device with two components, or two devices if its traps name no component."""
+    def send(traps_of, versions):
+        for sample, source, n in parts:
+            for trap in traps_of(sample) if n in versions else ():
+                site.sample(trap, source, n, versions[n])
+
+    def messages(status):
+        return collections.Counter(page["commonLabels"]["dedup_key"] for page in site.paged("127.1.", status))
+
+    def open_keys():
+        return {key for key in site.open_keys() if key.startswith("127.1.")}
+
+    parts = [(sample, f"127.1.{number}.{1 if '{n}' in sample.failure else n}", n) for number, sample in enumerate(SAMPLES) for n in (1, 2)]
+    send(lambda sample: [sample.failure], {2: "v2c"})
+    site.wait_for_pages("127.1.", len(SAMPLES))
+    second_parts = set(messages("firing"))
+    send(lambda sample: [sample.failure], {1: "v1"})
+    site.wait_for_pages("127.1.", len(parts))
+    for sample, source, n in parts:
+        assert sample.summary.format(n=n) in str(site.summaries(f"{source}: "))
+
+    send(lambda sample: [sample.failure, *sample.between], {1: "v2c", 2: "v1"})
+    send(lambda sample: [sample.recovery], {1: "v2c"})
+    wait_for("only the second components to fire", 5 * PATIENCE_S, lambda: open_keys() == second_parts)
+    send(lambda sample: [sample.recovery], {2: "v1"})
+    wait_for("the resolved notifications", 5 * PATIENCE_S, lambda: len(messages("resolved")) == len(parts))
+    assert list(messages("firing").values()) == [1] * len(parts) and not open_keys()
+
+    send(lambda sample: [sample.failure], {1: "v1", 2: "v2c"})
+    site.wait_for_pages("127.1.", 2 * len(parts))
+    assert list(messages("firing").values()) == [2] * len(parts)
 
 
 def record_packets(site, version, texts):
