@@ -67,7 +67,7 @@ struct integration_call {
     /* Service-specific state that `build` leaves for the response handler, such as the position in
      * a sequence of requests. NULL at the start of an attempt. */
     void *flow;
-    unsigned retries; /* Number of earlier tries for this message. */
+    unsigned retries; /* Number of earlier tries for this message, except those with status 429. */
     bool truncated;   /* True if a string was truncated to fit the service's limit. */
     /* Number of alerts that did not fit in the message. The next attempt for the same notice starts
      * without them. */

@@ -312,7 +312,8 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     int r;
 
     assert(a->slot.entry != NULL && a->slot.state != SLOT_WAITING && a->send_id == 0);
-    a->tries++;
+    if (a->tries++ == 0)
+        a->throttled = 0;
     a->began_mono_ms = now.mono_ms;
     a->unanswered = false;
     a->opted_out = false;
@@ -323,7 +324,7 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->env->files = m->files;
     a->env->memory = &a->slot.entry->m;
     a->call->flow = NULL;
-    a->call->retries = a->tries - 1;
+    a->call->retries = a->tries - 1 - a->throttled;
     a->call->omitted_alerts = alerts_to_omit(a);
     r = integration_build(a->to->integration, a->call, &s, &err);
     if (a->env->template_work != NULL)
@@ -379,6 +380,7 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
     a->unanswered = d->outcome == SEND_AMBIGUOUS;
     a->maybe_delivered |= a->unanswered;
     a->opted_out = j.opted_out;
+    a->throttled += d->status == 429;
     set_error(a, j.reason, j.error);
     if (j.verdict == VERDICT_RETRY || (a->must_arrive && d->outcome != SEND_ANSWERED))
         return handle_failure(m, a, j.delay_ms, now, out);

@@ -73,6 +73,7 @@ struct attempt {
     /* Private to delivery_attempt.c. */
     uint64_t send_id; /* 0 if no request is in flight */
     struct slot slot;
+    unsigned throttled;     /* number of tries that got status 429 */
     size_t alerts_fit;      /* number of alerts that fit into the last message; 0 if all did */
     char logged_error[200]; /* the last error that was logged */
     UT_hash_handle hh;      /* in attempts.by_send */

@@ -7,6 +7,8 @@
 #include <assert.h>
 #include <errno.h>
 
+#define UPDATE_HOLD_MAX_MS (10 * MS_PER_MIN)
+
 void outbox_init(struct outbox *o, const struct outbox_kind *kind, const struct outbox_host *host,
                  void *engine, struct rand *rand)
 {
@@ -323,6 +325,10 @@ bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct 
     if (state == ATTEMPT_UNKNOWN)
         return false;
     m = CONTAINER_OF(a, struct outbox_message, attempt);
+    /* Retry-After applies to all updates of the account, and not only to the rejected one. */
+    if (m->updates > 0 && state == ATTEMPT_FAILED && d->status == 429)
+        pacer_hold(o->host->pacer(o->engine), &a->to->limits.update_rate, a->entry,
+                   clamp_i64(d->retry_after_ms, 0, UPDATE_HOLD_MAX_MS), now);
     if (outbox_is_queue_request(m))
         outbox_queue_result(o, m, state, now, out);
     else

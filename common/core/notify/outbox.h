@@ -43,8 +43,9 @@ struct outbox_message {
     const char *duplicate_cause;
     int64_t first_try_mono_ms; /* TIME_NEVER before the first try. */
     enum digest_group digest;  /* Set by the sender by the time `prepare` lets the message go. */
-    bool line_is_free;         /* Set by the sender if the previous call is known to have ended. */
-    uint64_t digest_id;        /* The digest that carried the last try, or 0 if it went alone. */
+    unsigned updates;  /* Set by the sender to the number of earlier messages that a try updates. */
+    bool line_is_free; /* Set by the sender if the previous call is known to have ended. */
+    uint64_t digest_id; /* The digest that carried the last try, or 0 if it went alone. */
 
     /* Private to outbox.c and outbox_queues.c. */
     struct integration_env env;

@@ -6,7 +6,7 @@
 #define SERIES_GAP_MS (10 * MS_PER_S)
 
 struct outbox_queue {
-    char *name; /* The integration's name, as in attempt.entry, and then the digest group. */
+    char *name; /* The integration's name, as in attempt.entry, and then the digest group or "u". */
     enum digest_group group;
     /* `sending` holds the messages of the request. It is empty unless the queue combines them. */
     TAILQ_HEAD(, outbox_message) waiting, sending;
@@ -87,14 +87,22 @@ static void unlink_message(struct outbox *o, struct outbox_message *m)
 
 static int64_t paced_until(const struct outbox *o, const struct outbox_message *m)
 {
-    return pacer_next_ms(o->host->pacer(o->engine), &m->attempt.to->limits.rate, m->attempt.entry,
-                         o->kind->is_page);
+    const struct pacer *pacer = o->host->pacer(o->engine);
+    const struct message_limits *limits = &m->attempt.to->limits;
+    int64_t at = pacer_next_ms(pacer, &limits->rate, m->attempt.entry, o->kind->is_page);
+
+    if (m->updates == 0)
+        return at;
+    return max_i64(at, pacer_next_ms(pacer, &limits->update_rate, m->attempt.entry, false));
 }
 
 static void count_request(struct outbox *o, const struct outbox_message *m, struct now now)
 {
-    pacer_count_request(o->host->pacer(o->engine), &m->attempt.to->limits.rate, m->attempt.entry,
-                        now);
+    struct pacer *pacer = o->host->pacer(o->engine);
+
+    pacer_count_request(pacer, &m->attempt.to->limits.rate, m->attempt.entry, now);
+    for (unsigned i = 0; i < m->updates; i++)
+        pacer_count_request(pacer, &m->attempt.to->limits.update_rate, m->attempt.entry, now);
 }
 
 static bool all_are_about(const struct outbox_message *first, struct str subject)
@@ -134,9 +142,13 @@ bool outbox_enqueue(struct outbox *o, struct outbox_message *m, struct now now, 
     struct str name;
 
     if (m->digest == DIGEST_GROUP_NONE &&
-        (m->is_paced || m->attempt.to->limits.rate.interval_ms == 0))
+        (m->is_paced || (m->attempt.to->limits.rate.interval_ms == 0 && m->updates == 0)))
         return false;
-    name = arena_fmt(out_arena(out), STR_FMT "%u", STR_ARG(m->attempt.entry), m->digest);
+    /* Updates have their own queue, so that a new message never waits for their limit. */
+    if (m->updates > 0 && m->digest == DIGEST_GROUP_NONE)
+        name = arena_fmt(out_arena(out), STR_FMT "u", STR_ARG(m->attempt.entry));
+    else
+        name = arena_fmt(out_arena(out), STR_FMT "%u", STR_ARG(m->attempt.entry), m->digest);
     q = find_queue(o, name);
     if (q == NULL && m->digest == DIGEST_GROUP_NONE && paced_until(o, m) <= now.mono_ms) {
         count_request(o, m, now);

@@ -40,13 +40,34 @@ void pacer_clear(struct pacer *p)
     purge(p, TIME_NEVER);
 }
 
+/* Returns the longest backlog at which a message may be sent. */
+static int64_t backlog_max_ms(const struct account_rate *rate, bool is_page)
+{
+    return ((is_page ? rate->burst : (rate->burst + 1) / 2) - 1) * rate->interval_ms;
+}
+
 int64_t pacer_next_ms(const struct pacer *p, const struct account_rate *rate, struct str recipient,
                       bool is_page)
 {
     const struct paced_account *a = rate->interval_ms > 0 ? find(p, key_of(rate, recipient)) : NULL;
-    int64_t allowed = is_page ? rate->burst : (rate->burst + 1) / 2;
 
-    return a != NULL ? a->idle_mono_ms - (allowed - 1) * rate->interval_ms : INT64_MIN;
+    return a != NULL ? a->idle_mono_ms - backlog_max_ms(rate, is_page) : INT64_MIN;
+}
+
+static struct paced_account *find_or_add(struct pacer *p, const struct account_rate *rate,
+                                         struct str recipient, struct now now)
+{
+    struct paced_account *a;
+
+    if (now.mono_ms - p->purged_mono_ms > MS_PER_H)
+        purge(p, now.mono_ms);
+    a = find(p, key_of(rate, recipient));
+    if (a == NULL) {
+        a = xcalloc(1, sizeof(*a));
+        *a = (struct paced_account){.key = key_of(rate, recipient), .idle_mono_ms = now.mono_ms};
+        HASH_ADD(hh, p->accounts, key, sizeof(a->key), a);
+    }
+    return a;
 }
 
 void pacer_count_request(struct pacer *p, const struct account_rate *rate, struct str recipient,
@@ -56,13 +77,14 @@ void pacer_count_request(struct pacer *p, const struct account_rate *rate, struc
 
     if (rate->interval_ms == 0)
         return;
-    if (now.mono_ms - p->purged_mono_ms > MS_PER_H)
-        purge(p, now.mono_ms);
-    a = find(p, key_of(rate, recipient));
-    if (a == NULL) {
-        a = xcalloc(1, sizeof(*a));
-        *a = (struct paced_account){.key = key_of(rate, recipient), .idle_mono_ms = now.mono_ms};
-        HASH_ADD(hh, p->accounts, key, sizeof(a->key), a);
-    }
+    a = find_or_add(p, rate, recipient, now);
     a->idle_mono_ms = max_i64(a->idle_mono_ms, now.mono_ms) + rate->interval_ms;
+}
+
+void pacer_hold(struct pacer *p, const struct account_rate *rate, struct str recipient,
+                int64_t wait_ms, struct now now)
+{
+    struct paced_account *a = find_or_add(p, rate, recipient, now);
+
+    a->idle_mono_ms = max_i64(a->idle_mono_ms, now.mono_ms + wait_ms + backlog_max_ms(rate, false));
 }

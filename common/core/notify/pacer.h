@@ -19,3 +19,6 @@ int64_t pacer_next_ms(const struct pacer *p, const struct account_rate *rate, st
                       bool is_page);
 void pacer_count_request(struct pacer *p, const struct account_rate *rate, struct str recipient,
                          struct now now);
+/* Holds the account's messages other than pages for `wait_ms`. They then resume without a burst. */
+void pacer_hold(struct pacer *p, const struct account_rate *rate, struct str recipient,
+                int64_t wait_ms, struct now now);

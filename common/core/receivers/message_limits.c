@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/services/registry.h"
+#include "common/core/integrations/services/slack.h"
 #include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/receivers/receivers_load.h"
@@ -176,10 +177,26 @@ static struct account_rate rate_of(const struct receiver_integration *to)
     return (struct account_rate){.interval_ms = 0};
 }
 
+/* chat.update is in Slack's tier 3, which allows an app 50 requests a minute in all channels of a
+ * workspace together. The interval leaves room for the burst. */
+static struct account_rate update_rate_of(const struct receiver_integration *to)
+{
+    static const char *const keys[] = {"api_url", "api_url_file", "app_token", "app_token_file",
+                                       NULL};
+    struct account a = {
+        .keys = keys, .rate = {.interval_ms = MS_PER_MIN / 40, .burst = 10, .account = UINT64_MAX}};
+
+    if (to->integration != &integration_slack || !slack_updates_pages(to->config))
+        return (struct account_rate){.interval_ms = 0};
+    config_each_text(&to->integration->section, to->config, "http_config", add_account_setting, &a);
+    return a.rate;
+}
+
 struct message_limits message_limits_of(const struct receiver_integration *to,
                                         enum config_maybe digest)
 {
-    struct message_limits ret = {.digest = DIGEST_NEVER, .rate = rate_of(to)};
+    struct message_limits ret = {
+        .digest = DIGEST_NEVER, .rate = rate_of(to), .update_rate = update_rate_of(to)};
 
     if (digest != CONFIG_NO && message_limits_digest_obstacle(to) == NULL)
         ret.digest = digest == CONFIG_YES ? DIGEST_ALWAYS : default_digest(to);

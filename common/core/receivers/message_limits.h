@@ -22,6 +22,9 @@ struct account_rate {
 struct message_limits {
     enum digest_mode digest;
     struct account_rate rate;
+    /* The separate limit for updates of earlier messages. Its interval is 0 unless follow-ups
+     * update all of an incident's messages (earlier_messages.h). */
+    struct account_rate update_rate;
 };
 
 /* Returns the limits of a loaded integration. `digest` is the setting of its receiver. */

@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
+#include "common/core/integrations/earlier_messages.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "edge/core/alerts/doubt.h"
@@ -71,6 +72,20 @@ void tracked_page_store(const struct followup_message *p, struct out *out)
     json_begin(&w, &b);
     tracked_page_write(&w, &p->r);
     out_put(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id), json_end(&w));
+}
+
+void tracked_page_keep_messages(struct tracked_page_row *r, const struct followup_message *p,
+                                const struct receiver_integration *to)
+{
+    if (to->limits.update_rate.interval_ms == 0)
+        return;
+
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    struct str list = earlier_messages_add(a, str_from(p->r.address), str_from(p->r.handle));
+
+    /* A message that shows the incident as resolved is final. */
+    str_copy(r->address, sizeof(r->address),
+             p->fact->last_sent != NOTICE_RESOLVED ? list : STR_EMPTY);
 }
 
 /* The other services use handles for buttons, which standby pages do not have. */
@@ -242,6 +257,8 @@ void tracked_page_describe(const struct standby_incident *i, const struct outbox
     if (message->digest_id != 0) {
         memcpy(r->address, earlier->message->r.address, sizeof(r->address));
         memcpy(r->handle, earlier->message->r.handle, sizeof(r->handle));
+    } else {
+        tracked_page_keep_messages(r, earlier->message, to);
     }
     r->self_repeating |= earlier->message->r.self_repeating;
 }

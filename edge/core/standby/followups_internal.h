@@ -82,6 +82,10 @@ static inline struct followup_message *tracked_page_of(struct outbox_message *m)
  * which case the row is kept. */
 void tracked_page_drop(struct standby_followups *t, struct followup_message *p, struct out *out);
 void tracked_page_store(const struct followup_message *p, struct out *out);
+/* Gives `r` the messages of `p` that follow-ups must still update once `to` has posted another one.
+ */
+void tracked_page_keep_messages(struct tracked_page_row *r, const struct followup_message *p,
+                                const struct receiver_integration *to);
 /* Saves the handle of the message that `sent` has posted, if follow-ups can update that message. */
 void tracked_page_save_handle(struct tracked_page_row *r, const struct attempt *sent);
 /* Adds the incident's firing alerts to the list of alerts in the page's follow-ups. */

@@ -1,5 +1,6 @@
 /* Keeps the outbox in line with the follow-ups that `decide` returns, and retries each one until it
  * is accepted, is rejected permanently, or expires. */
+#include "common/core/integrations/earlier_messages.h"
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "edge/core/cluster/alert_sharing.h"
@@ -37,6 +38,8 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
 
     if (result == ATTEMPT_ACCEPTED) {
         t->count.sent[p->event]++;
+        if (m->call.handle.n > 0)
+            tracked_page_keep_messages(&p->r, p, m->attempt.to);
         tracked_page_save_handle(&p->r, &m->attempt);
         OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
                 KV("incident", (const char *)p->r.shown_id),
@@ -79,6 +82,15 @@ static bool is_left_to_peer(const struct edge *e, const struct followup_message 
     return alert_sharing_peer_replaced_mono(e) < p->at_mono_ms;
 }
 
+/* On standby, only a resolved notification updates messages. */
+static unsigned count_updates(const struct followup_message *p,
+                              const struct receiver_integration *to)
+{
+    if (p->event != NOTICE_RESOLVED || to->limits.update_rate.interval_ms == 0)
+        return 0;
+    return earlier_messages_count(str_from(p->r.address)) + (p->r.handle[0] != '\0');
+}
+
 static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out)
 {
     struct standby_followups *t = &edge_standby(e)->followups;
@@ -102,6 +114,7 @@ static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct
         complete_followup(edge_standby(e), p, now, out);
         return TIME_NEVER;
     }
+    m->updates = count_updates(p, to);
     arena_free(p->arena);
     p->arena = recipient.person != NULL ? arena_new(256) : NULL;
     p->person = user_copy(p->arena, recipient.person);

@@ -97,11 +97,16 @@ static void prepare_eviction(struct global *g, struct incident *i, struct out *o
         free_message(g, p->message, out);
 }
 
+static const char *integration_name(const struct receiver_integration *to, struct out *out)
+{
+    return arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
+}
+
 struct sent_page *sent_pages_add(struct global *g, struct incident *i, struct sent_page_fact page,
                                  const struct receiver_integration *to, struct str key,
                                  struct out *out)
 {
-    page.integration = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
+    page.integration = integration_name(to, out);
     page.key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
     page.self_repeating &= page.key[0] == '\0';
     if (sent_page_find(&i->facts.paged, page.target, page.integration, page.key) == NULL)
@@ -121,11 +126,16 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
         .sent_wall_ms = page->sent.at_wall_ms,
         .self_repeating =
             begins && (page->outgoing.call.escalates_ms > 0 || page->outgoing.call.handle.n > 0)};
-    struct sent_page *p =
-        sent_pages_add(g, page->incident, sent, page->outgoing.attempt.to, key, out);
+    const struct receiver_integration *to = page->outgoing.attempt.to;
+    const struct sent_page *previous =
+        sent_page_find(&page->incident->facts.paged, page->target, integration_name(to, out), "");
+    struct str earlier = service_page_earlier_messages(g, previous, to, out_arena(out));
+    struct sent_page *p = sent_pages_add(g, page->incident, sent, to, key, out);
 
-    if (begins)
+    if (begins) {
         service_page_begin(g, page, p);
+        service_page_set_earlier_messages(g, p, to, earlier);
+    }
     service_page_set_handle(g, p, page->outgoing.call.handle, out_arena(out));
 }
 
@@ -422,13 +432,24 @@ static void finish(struct global *g, struct followup_message *m, struct out *out
     incident_changed(g, i); /* Triggers a review, which schedules the next follow-up. */
 }
 
+/* If the follow-up was posted as a new message, later follow-ups update that message too. */
+static void save_handle(const struct global *g, const struct followup_message *m, struct arena *a)
+{
+    const struct receiver_integration *to = m->outgoing.attempt.to;
+
+    if (m->outgoing.call.handle.n == 0)
+        return;
+    service_page_set_earlier_messages(g, m->to, to, service_page_earlier_messages(g, m->to, to, a));
+    service_page_set_handle(g, m->to, m->outgoing.call.handle, a);
+}
+
 static void on_accepted(struct global *g, struct followup_message *m, struct out *out)
 {
     struct str what = str_from(notice_event_name(m->event));
 
     node_modules(g)->followups->counts.sent[m->event]++;
     if (m->to->page_count == m->pages_n) /* Otherwise, a later page has the latest handle. */
-        service_page_set_handle(g, m->to, m->outgoing.call.handle, out_arena(out));
+        save_handle(g, m, out_arena(out));
     OUT_LOG(out, LOG_INFO, COMPONENT, "follow-up notification sent",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
@@ -602,6 +623,8 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     if (outgoing->attempt.tries == 0) /* Another node may have paged the recipient since. */
         outgoing->duplicate_cause = duplicate_cause_of(g, m);
     outbox_bind(outbox(g), outgoing, node_config(g), str_from(m->to->target), to, out_arena(out));
+    outgoing->updates =
+        m->event != NOTICE_REOPENED ? service_page_updates(g, m->to, to, out_arena(out)) : 0;
     outgoing->digest = m->to->self_repeating ? DIGEST_GROUP_NONE
                                              : digest_group_of(g, m->incident, m->to->target, to);
     return now.mono_ms;

@@ -2,6 +2,7 @@
 
 #include "common/base/aead.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/earlier_messages.h"
 #include "common/core/integrations/pinned_destination.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
@@ -76,6 +77,38 @@ void service_page_set_handle(const struct global *g, struct sent_page *p, struct
     set_address(
         g, p,
         arena_fmt(a, STR_FMT "%c" STR_FMT, STR_ARG(address), HANDLE_SEPARATOR, STR_ARG(handle)));
+}
+
+/* ---- earlier messages ---- */
+
+static bool updates_all_messages(const struct receiver_integration *to)
+{
+    return to->limits.update_rate.interval_ms > 0;
+}
+
+struct str service_page_earlier_messages(const struct global *g, const struct sent_page *p,
+                                         const struct receiver_integration *to, struct arena *a)
+{
+    /* A message that shows the incident as resolved is final. */
+    if (p == NULL || p->last_sent == NOTICE_RESOLVED || !updates_all_messages(to))
+        return STR_EMPTY;
+    return earlier_messages_add(a, service_page_address(g, p, a), service_page_handle(g, p, a));
+}
+
+void service_page_set_earlier_messages(const struct global *g, struct sent_page *p,
+                                       const struct receiver_integration *to, struct str list)
+{
+    if (updates_all_messages(to))
+        set_address(g, p, list);
+}
+
+unsigned service_page_updates(const struct global *g, const struct sent_page *p,
+                              const struct receiver_integration *to, struct arena *a)
+{
+    if (!updates_all_messages(to))
+        return 0;
+    return earlier_messages_count(service_page_address(g, p, a)) +
+           (service_page_handle(g, p, a).n > 0);
 }
 
 /* ---- repeating an open page ---- */

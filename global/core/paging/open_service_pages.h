@@ -17,6 +17,7 @@ struct global;
 struct incident;
 struct notice_page;
 struct page;
+struct receiver_integration;
 struct sent_page;
 
 /* Sets `key`, `address` and `repeats_open` in *ret if the page only repeats a page that is still
@@ -25,6 +26,16 @@ void service_page_continue(const struct global *g, const struct page *page, stru
                            struct arena *a);
 /* Records in `p` that the service has opened a new page, or may have opened one. */
 void service_page_begin(const struct global *g, const struct page *page, struct sent_page *p);
+/* Returns the messages that follow-ups must still update once `to` has posted another one
+ * (earlier_messages.h). `p` may be NULL. */
+struct str service_page_earlier_messages(const struct global *g, const struct sent_page *p,
+                                         const struct receiver_integration *to, struct arena *a);
+/* Stores the result of service_page_earlier_messages, and forgets the handle. */
+void service_page_set_earlier_messages(const struct global *g, struct sent_page *p,
+                                       const struct receiver_integration *to, struct str list);
+/* Returns the number of messages that a follow-up updates through `to`. */
+unsigned service_page_updates(const struct global *g, const struct sent_page *p,
+                              const struct receiver_integration *to, struct arena *a);
 /* Records that the service has resumed its own escalation of `p`. Pass 1 for `runs_ahead` if this
  * ended the acknowledgement, so that the run that follows does not restart the service's
  * escalation. */

@@ -206,7 +206,8 @@ static bool is_updated_by_followups(const struct global *g, struct str incident,
     const struct incident *i = incident_get(g, incident);
 
     for (size_t n = 0; i != NULL && n < i->facts.paged.n; n++) {
-        if (str_ends(service_page_handle(g, i->facts.paged.v[n], a), ts))
+        if (str_ends(service_page_handle(g, i->facts.paged.v[n], a), ts) ||
+            str_contains(service_page_address(g, i->facts.paged.v[n], a), ts))
             return true;
     }
     return false;

@@ -26,6 +26,7 @@ class Installation(Cluster):
         steps = [{"notify": [{"receiver": "chat"}], "delay": "1h"}] * 2
         self.federation_extra = "duty: {lease: 10s, heartbeat: 1s}\n"
         if on_standby:
+            steps = [{**steps[0], "delay": "1s"}, steps[1]]
             self.federation_extra += f"receivers: {json.dumps(receivers)}\nstandby: {json.dumps({'steps': steps})}\n"
         self.make_pki()
         self.write_configs(json.dumps({
@@ -84,7 +85,7 @@ def site(tmp_path_factory):
         yield c
 
 
-def test_each_page_is_a_new_message_and_followups_update_the_latest(site):
+def test_each_page_is_a_new_message_and_followups_update_them_all(site):
     site.page("Repeated")
     site.act("g1", "Repeated", "ack")
     site.expect("Repeated", "acknowledged")
@@ -92,7 +93,7 @@ def test_each_page_is_a_new_message_and_followups_update_the_latest(site):
     site.expect("Repeated", "acknowledged", "firing")
     site.wait_accepted("Repeated")
     site.act("g1", "Repeated", "resolve", force=True)
-    site.expect("Repeated", "acknowledged", "resolved")
+    site.expect("Repeated", "resolved", "resolved")
 
 
 def test_a_deleted_page_is_replaced_only_once(site):
@@ -109,6 +110,8 @@ def test_an_update_that_keeps_failing_becomes_a_new_message(site):
     site.slack.busy_answers = [SLACK.BUSY] * 3
     site.act("g1", "Busy", "ack")
     site.expect("Busy", "firing", "acknowledged")
+    site.act("g1", "Busy", "resolve", force=True)
+    site.expect("Busy", "resolved", "resolved")
 
 
 def test_a_page_is_updated_after_a_reload_has_changed_the_channel(site):
@@ -123,24 +126,29 @@ def test_a_page_is_updated_after_a_reload_has_changed_the_channel(site):
 def test_another_node_updates_a_direct_message_after_a_failover(tmp_path):
     with running(tmp_path, ["g1", "g2"], channel="U0ANN") as c:
         c.page("Failover")
+        c.act("g1", "Failover", "escalate")
+        c.expect("Failover", "firing", "firing")
+        wait_for("all nodes to know the step", PATIENCE_S, lambda: all(c.call(g, c.path_of(g, "Failover"))["step"] == 1 for g in c.globals))
+        c.wait_accepted("Failover")
         pager = c.call("g1", c.path_of("g1", "Failover"))["paged_by"]
         c.kill(pager)
         c.globals.remove(pager)
         c.act(c.globals[0], "Failover", "resolve", force=True)
-        c.expect("Failover", "resolved")
+        c.expect("Failover", "resolved", "resolved")
 
 
 def test_a_standby_page_keeps_its_link_and_is_updated_after_a_restart(tmp_path):
     with running(tmp_path, ["g1"], on_standby=True) as c:
         c.kill("g1")
         c.post("Isolated")
-        c.expect("Isolated", "firing")
-        wait_for("the page's record", PATIENCE_S, lambda: c.call(EDGE, c.path_of(EDGE, "Isolated"))["timeline"])
+        c.expect("Isolated", "firing", "firing")
+        wait_for("the pages' records", PATIENCE_S,
+                 lambda: [e["what"] for e in c.call(EDGE, c.path_of(EDGE, "Isolated"))["timeline"]].count("paged") == 2)
         c.act(EDGE, "Isolated", "ack")
-        c.expect("Isolated", "firing acknowledged")
+        c.expect("Isolated", "firing", "firing acknowledged")
         wait_for("the follow-up's record", PATIENCE_S, lambda: 'told_total{event="acknowledged"} 1' in c.call(EDGE, "/metrics"))
         c.kill(EDGE, signal.SIGTERM)
         c.start_edge(SITE, "e1")
         c.wait_ready(EDGE)
         c.post("Isolated", endsAt=datetime.datetime.now(datetime.UTC).isoformat())
-        c.expect("Isolated", "resolved acknowledged")
+        c.expect("Isolated", "resolved", "resolved acknowledged")

@@ -3,11 +3,12 @@
  * through chat.update. With post_updates_to_thread, they are posted as replies to it.
  *
  * A page is always a new message, because an edit notifies no one. If a bot has posted the page,
- * its follow-ups edit it by default. */
+ * its follow-ups edit it by default, together with the incident's earlier pages. */
 #include "common/core/integrations/services/slack.h"
 #include "common/base/arrays.h"
 #include "common/base/text/search.h"
 #include "common/core/integrations/buttons.h"
+#include "common/core/integrations/earlier_messages.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/services/registry.h"
 
@@ -222,7 +223,8 @@ enum step { STEP_POST, STEP_COPY, STEP_UPDATE, STEP_REPLY };
 struct flow {
     struct str channel; /* Must be the first member, because chat_prefix_channel reads it. */
     enum step step;
-    bool is_web_api; /* The URL is that of chat.postMessage, so the message can be updated. */
+    struct str earlier; /* The earlier messages that remain to be updated before `step`. */
+    bool is_web_api;    /* The URL is that of chat.postMessage, so the message can be updated. */
 };
 
 static bool has_first_message(const struct integration_call *call)
@@ -231,19 +233,33 @@ static bool has_first_message(const struct integration_call *call)
            labels_get(call->receiver_data, STR(KEPT_TS)).n > 0;
 }
 
+bool slack_updates_pages(const struct slack_config *c)
+{
+    /* Only an edit removes outdated buttons. */
+    return c->buttons || c->update_message || !c->post_updates_to_thread;
+}
+
+/* A follow-up on standby has no link, so an edit would remove a link that is still needed. */
+static bool may_update(const struct integration_call *call)
+{
+    return slack_updates_pages(call->config) &&
+           !(notice_is_ack(call->notice) && call->notice->page->url.n == 0);
+}
+
+static struct str earlier_to_update(const struct integration_call *call)
+{
+    const struct notice_page *p = call->notice->page;
+
+    if (p == NULL || p->digest != NULL || notice_starts_message(call->notice))
+        return STR_EMPTY;
+    return may_update(call) && call->retries < UPDATE_TRIES_MAX ? p->address : STR_EMPTY;
+}
+
 static enum step first_step_for_incident(const struct integration_call *call)
 {
-    const struct slack_config *c = call->config;
-
     if (message_to_update(call).n == 0 || call->retries >= UPDATE_TRIES_MAX)
         return STEP_POST;
-    /* A follow-up on standby has no link, so an edit would remove a link that is still needed. */
-    if (notice_is_ack(call->notice) && call->notice->page->url.n == 0)
-        return STEP_REPLY;
-    /* Only an edit removes outdated buttons. */
-    if (c->buttons || c->update_message)
-        return STEP_UPDATE;
-    return c->post_updates_to_thread ? STEP_REPLY : STEP_UPDATE;
+    return may_update(call) ? STEP_UPDATE : STEP_REPLY;
 }
 
 static struct flow *flow_of(struct integration_call *call)
@@ -254,6 +270,7 @@ static struct flow *flow_of(struct integration_call *call)
     if (flow != NULL)
         return flow;
     call->flow = flow = ARENA_NEW(call->arena, struct flow);
+    flow->earlier = earlier_to_update(call);
     if (call->notice->page != NULL)
         flow->step = first_step_for_incident(call);
     else if (has_first_message(call) && c->update_message)
@@ -276,6 +293,7 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
     struct str url, bearer, ts = STR_EMPTY;
     struct message m;
     struct message_json body;
+    bool is_update;
     int r;
 
     message_init(&m, call);
@@ -289,10 +307,16 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
         return r;
     flow->is_web_api = str_ends(url, STR(POST_METHOD));
     if (!flow->is_web_api)
-        flow->step = STEP_POST;
-    if (flow->step == STEP_UPDATE)
+        *flow = (struct flow){.step = STEP_POST};
+    is_update = flow->step == STEP_UPDATE || flow->earlier.n > 0;
+    if (is_update)
         url = update_url(url, call->arena);
-    if (flow->step != STEP_POST && message_to_update(call).n > 0) {
+    if (flow->earlier.n > 0) {
+        struct str list = flow->earlier;
+
+        ts = earlier_messages_take(&list);
+        (void)str_split(&ts, ' ', &c.channel);
+    } else if (flow->step != STEP_POST && message_to_update(call).n > 0) {
         ts = message_to_update(call);
         (void)str_split(&ts, ' ', &c.channel);
     } else if (flow->step != STEP_POST) {
@@ -301,7 +325,7 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
     }
     flow->channel = c.channel;
     message_json_init(&body);
-    put_message(&body.w, call, &c, flow->step == STEP_UPDATE ? "ts" : "thread_ts", ts);
+    put_message(&body.w, call, &c, is_update ? "ts" : "thread_ts", ts);
     r = message_json_post(&body, call, url, c.http_config, ret, err);
     if (r < 0)
         return r;
@@ -415,12 +439,34 @@ read_response(struct integration_call *c, const struct engine_delivery *d, struc
     return (struct integration_result){.verdict = VERDICT_SENT};
 }
 
+/* An earlier message that cannot be changed is skipped, because the latest one gets the follow-up.
+ */
+static struct integration_result after_earlier_message(struct integration_call *c,
+                                                       const struct engine_delivery *d,
+                                                       struct integration_result j,
+                                                       struct engine_send *next)
+{
+    bool ok = false;
+    const struct message_member member = {"ok", MESSAGE_BOOL, &ok};
+    struct err err = {0};
+
+    if (j.verdict == VERDICT_SENT &&
+        (message_read_response(c, d->body, &member, 1, &err) < 0 || !ok))
+        j = rejected(c, "error response from Slack", d->body);
+    if (j.verdict == VERDICT_RETRY || (!ok && service_meaning(c->service, d) == SERVICE_TEMPORARY))
+        return j;
+    (void)earlier_messages_take(&flow_of(c)->earlier);
+    return continue_with(c, flow_of(c)->step, next);
+}
+
 struct integration_result slack_handle_response(struct integration_call *c,
                                                 const struct engine_delivery *d,
                                                 struct engine_send *next)
 {
     struct integration_result j = message_handle_response(c, d, next);
 
+    if (flow_of(c)->earlier.n > 0)
+        return chat_prefix_channel(c, after_earlier_message(c, d, j, next));
     if (j.verdict == VERDICT_SENT)
         j = read_response(c, d, next);
     if (c->notice->page != NULL && flow_of(c)->step != STEP_POST && j.verdict == VERDICT_GIVE_UP &&

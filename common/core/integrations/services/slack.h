@@ -34,6 +34,8 @@ struct slack_config {
 #define SLACK_BOT_URL "https://slack.com/api/chat.postMessage"
 
 bool slack_has_token(const struct slack_config *c);
+/* Returns whether follow-ups edit a bot's pages, instead of only replying to them. */
+bool slack_updates_pages(const struct slack_config *c);
 
 int slack_build(struct integration_call *call, struct engine_send *ret, struct err *err);
 struct integration_result slack_handle_response(struct integration_call *c,
