@@ -1153,7 +1153,7 @@ components:
       anyOf:
         - {title: "`step`", description: "An escalation step started, or new alerts have replaced those in the earlier pages."}
         - {title: "`suppression_ended`", description: "A silence or an inhibition ended, so the current step is paged again, or the first step after a long pause."}
-        - {title: "`ack_ended`", description: The acknowledgement timed out or was removed.}
+        - {title: "`ack_ended`", description: The acknowledgement or snooze ended.}
         - {title: "`shift_change`", description: The recipient came on call while the incident was unacknowledged.}
         - {title: "`urgency`", description: The escalation restarted because the urgency changed from low to high.}
         - {title: "`support_hours`", description: The escalation restarted because the team's support hours began.}

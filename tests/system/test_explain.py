@@ -254,7 +254,7 @@ def test_a_reminder_has_the_reason_of_its_page(paging: Paging) -> None:
     check("ann", "owner", "because the owning team changed at the request of demo")
     paging.cluster.tocsinctl("incidents", "ack", incident)
     paging.cluster.tocsinctl("incidents", "unack", incident)
-    check("ann", "ack_ended", "because the acknowledgement timed out or was removed")
+    check("ann", "ack_ended", "because the acknowledgement or snooze ended")
     paging.cluster.tocsinctl("schedule", "override", "disks", "bob", "--for", "1h")
     check("bob", "shift_change", "because the on-call shift changed")
 

@@ -87,6 +87,7 @@ struct notice_page {
     unsigned first_round; /* Round at which the current pass through the policy started. */
     struct str target;    /* Name of the receiver. */
     struct str reason;    /* Why the page is sent, such as "step", "threshold" or "severity". */
+    struct str cause;     /* A sentence that is more specific than `reason`, or "". */
     /* Deduplication key of the page. It is the same on every retry and every node. */
     struct str dedup_key;
     /* For a follow-up, the dedup_key of the original page. For a page, "" unless repeats_open is

@@ -84,6 +84,7 @@ static struct tv wording_value(struct arena *a, const struct notice_page *p,
     }
     const struct tv_entry entries[] = {
         {STR("Caveats"), tv_str(p->caveats)},
+        {STR("Cause"), tv_str(p->cause)},
         {STR("Detail"), tv_str(w->detail)},
         {STR("Earlier"), tv_int((int64_t)earlier)},
         {STR("Entries"), tv_list(TVT_STRINGS, lines, w->alerts_n)},

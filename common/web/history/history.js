@@ -65,7 +65,7 @@ const AUTOMATIC_ACTORS = ["ack_timeout", "reload", "reopen_window", "snooze"];
 // tocsinctl uses the same texts (global/core/listing/event_text.c).
 const PAGE_REASONS = {
   step: "escalation step",
-  ack_ended: "the acknowledgement timed out or was removed",
+  ack_ended: "the acknowledgement or snooze ended",
   suppression_ended: "a silence or inhibition ended",
   shift_change: "the on-call shift changed",
   owner: "the owning team changed",

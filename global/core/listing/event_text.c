@@ -8,7 +8,7 @@
 
 /* Reasons whose text can follow "because". */
 static const char *const page_causes[][2] = {
-    {"ack_ended", "the acknowledgement timed out or was removed"},
+    {"ack_ended", "the acknowledgement or snooze ended"},
     {"shift_change", "the on-call shift changed"},
     {"owner", "the owning team changed"},
     {"given", "the incident was reassigned"},

@@ -14,6 +14,7 @@
 #include "global/core/config/display_name.h"
 #include "global/core/config/people.h"
 #include "global/core/firings/message_subject.h"
+#include "global/core/firings/page_cause.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
@@ -261,6 +262,7 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
     struct notice_page *page = page_details(g, p, a);
 
     service_page_continue(g, p, page, a);
+    page->cause = page_cause(g, p->incident, &p->reason, page_request(p), a);
     page->needs_reply_id = node_events(g)->needs_reply_id(g, p);
     return build_notice(g, p->incident, page, a);
 }

@@ -1,0 +1,81 @@
+#include "global/core/firings/page_cause.h"
+
+#include "common/base/vec.h"
+#include "common/core/escalation/snooze.h"
+#include "global/core/config/display_name.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/node/node.h"
+
+static struct str by_user(const struct global *g, struct str user, const char *action,
+                          struct arena *a)
+{
+    struct str name = user_display_name(node_config(g), user);
+
+    return arena_fmt(a, STR_FMT " %s.", STR_ARG(name.n > 0 ? name : user), action);
+}
+
+/* Only the timeline records which user or mechanism has ended an answer. */
+static struct timeline_event last_answer_end(const struct global *g, const struct incident *i,
+                                             struct arena *a)
+{
+    struct gathered_entries all = {.n = 0};
+    struct timeline_event last = {.who = STR_EMPTY};
+    int64_t latest_ms = INT64_MIN;
+
+    timeline_gather(g, i, a, &all);
+    VEC_EACH (&all, const struct gathered_entry, e) {
+        if (str_eq_c(e->event.what, "unacknowledged") && e->order_ms >= latest_ms) {
+            latest_ms = e->order_ms;
+            last = e->event;
+        }
+    }
+    VEC_CLEAR(&all);
+    return last;
+}
+
+static struct str answer_end_cause(const struct global *g, const struct incident *i,
+                                   struct arena *a)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct incident_action *d = actions_last_request(&i->facts);
+    struct timeline_event end = last_answer_end(g, i, scratch);
+    struct str who = end.who, user = str_from(i->facts.shared.restart.skip);
+
+    /* Escalating after the last step starts the policy again, with or without an answer. */
+    if (d != NULL && action_is(d, ACTION_ESCALATED) && str_eq_c(user, d->by) &&
+        d->at_wall_ms >= end.at_wall_ms)
+        return by_user(g, user, "escalated this incident", a);
+    if (user.n > 0)
+        return str_eq(who, user) ? by_user(g, user, "unacknowledged this incident", a) : STR_EMPTY;
+    if (str_eq_c(who, SNOOZE_ACTOR))
+        return STR("The snooze has ended.");
+    if (str_eq_c(who, "ack_timeout"))
+        return STR("The acknowledgement timed out.");
+    if (str_eq_c(who, "reload"))
+        return STR("The user who acknowledged this incident was removed.");
+    if (str_eq_c(who, "sender"))
+        return STR("The sender triggered the alert again.");
+    return STR_EMPTY;
+}
+
+static const char *requested_action(const struct reason *reason, const struct incident_action *d,
+                                    struct arena *a)
+{
+    if (reason_is(reason, REASON_URGENCY))
+        return "raised the urgency of this incident";
+    if (reason_is(reason, REASON_OWNER))
+        return arena_fmt(a, "reassigned this incident to %s", d->name).p;
+    if (action_is(d, ACTION_ESCALATED))
+        return "escalated this incident";
+    return action_is(d, ACTION_REASSIGNED) ? "assigned this incident to you"
+                                           : "added you as a responder";
+}
+
+struct str page_cause(const struct global *g, const struct incident *i, const struct reason *reason,
+                      const struct incident_action *d, struct arena *a)
+{
+    if (d != NULL && d->by[0] != '\0')
+        return by_user(g, str_from(d->by), requested_action(reason, d, a), a);
+    return reason->kind == REASON_ACK_ENDED ? answer_end_cause(g, i, a) : STR_EMPTY;
+}

@@ -1,0 +1,15 @@
+/* Explains why a page is sent, if its reason code has several causes or a user has asked for it. */
+#pragma once
+
+#include "common/base/arena.h"
+
+struct global;
+struct incident;
+struct incident_action;
+struct reason;
+
+/* Returns a sentence such as "Ann escalated this incident.", or "" if the reason code is enough.
+ * `d` is the request that caused the page, or NULL.
+ */
+struct str page_cause(const struct global *g, const struct incident *i, const struct reason *reason,
+                      const struct incident_action *d, struct arena *a);
