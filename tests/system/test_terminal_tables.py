@@ -150,6 +150,14 @@ def test_extended_output_has_all_the_text_of_piped_output(tool: Tool, command: s
     assert not letters(tool.piped(command)) - letters(tool.on_terminal(80, command, "-o", "extended"))
 
 
+def test_an_incident_fits_with_its_description_and_has_no_api_names(tool: Tool) -> None:
+    output = tool.on_terminal(80, "incidents show INCIDENT")
+    assert {line for line in output.splitlines() if width_of(line) > 80} == set(re.findall(r"https:\S+", COMMENT)), "a URL is not broken"
+    for text in (output, tool.piped("incidents show INCIDENT")):
+        fields = text[text.index("FIELD"):].split("\n\n")[0]
+        assert not re.findall(r"^[a-z].*", fields, re.MULTILINE) and not re.findall(r"[a-z]+_[a-z]+|isRegex", text)
+
+
 def test_the_result_of_an_override_fits_the_terminal(tool: Tool) -> None:
     def check(*args: str) -> str:
         output = tool.on_terminal(60, "schedule", *args)

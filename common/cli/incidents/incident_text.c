@@ -1,18 +1,53 @@
 #include "common/cli/incidents/incident_text.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/words.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/terminal.h"
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
 
 /* ---- Status ---- */
+
+/* Breaks lines only at spaces, so that a URL stays usable. */
+static void print_words(struct str text, size_t width)
+{
+    struct str word;
+    size_t at = 0;
+
+    while (str_split(&text, ' ', &word)) {
+        size_t n = terminal_text_width(word);
+
+        if (at > 0) {
+            at = at + 1 + n <= width ? at + 1 : 0;
+            putchar(at > 0 ? ' ' : '\n');
+        }
+        printf(STR_FMT, STR_ARG(word));
+        at += n;
+    }
+    putchar('\n');
+}
+
+/* Prints a line of prose, which wraps between words on a terminal. */
+PRINTF_LIKE(1, 2) static void print_wrapped(const char *fmt, ...)
+{
+    struct buf text CLEARED = BUF_EMPTY, clean CLEARED = BUF_EMPTY;
+    size_t width = terminal_width(stdout);
+    va_list ap;
+
+    va_start(ap, fmt);
+    buf_add_vfmt(&text, fmt, ap);
+    va_end(ap);
+    table_add_clean(&clean, buf_str(&text));
+    print_words(buf_str(&clean), width > 0 ? width : SIZE_MAX);
+}
 
 /* Appends the time until the field `key`, such as "in 4m30s". */
 static const char *time_until(struct json_object *incident, const char *key)
@@ -27,15 +62,16 @@ static const char *time_until(struct json_object *incident, const char *key)
 
 static void print_acknowledged(struct json_object *incident)
 {
-    table_print_line(stdout, STR_FMT " acknowledged this incident, %s.",
-                     STR_ARG(am_text_of(incident, "acked_by")),
-                     json_object_object_get_ex(incident, "cut_off", NULL)
-                         ? "but the acknowledgement may not have reached all of its sites"
-                         : "which stopped the escalation");
+    print_wrapped(STR_FMT " acknowledged this incident, %s.",
+                  STR_ARG(am_text_of(incident, "acked_by")),
+                  json_object_object_get_ex(incident, "cut_off", NULL)
+                      ? "but the acknowledgement may not have reached all of its sites"
+                      : "which stopped the escalation");
     if (am_text_of(incident, "ack_ends_at").n > 0)
-        printf("Unless the incident is resolved, the acknowledgement times out %s and paging "
-               "resumes.\n",
-               time_until(incident, "ack_ends_at"));
+        print_wrapped(
+            "Unless the incident is resolved, the acknowledgement times out %s and paging "
+            "resumes.",
+            time_until(incident, "ack_ends_at"));
 }
 
 static void print_next_step(struct json_object *incident)
@@ -46,8 +82,8 @@ static void print_next_step(struct json_object *incident)
 
     if (am_text_of(incident, "next_step_at").n == 0) {
         if (terminal.n > 0)
-            table_print_line(stdout, "No further escalation step is scheduled: " STR_FMT ".",
-                             STR_ARG(terminal));
+            print_wrapped("No further escalation step is scheduled: " STR_FMT ".",
+                          STR_ARG(terminal));
         return;
     }
     buf_add_fmt(&b, "The next escalation step is due %s", time_until(incident, "next_step_at"));
@@ -56,7 +92,7 @@ static void print_next_step(struct json_object *incident)
                                                                    : STR(", "));
         cli_add_json(&b, it.o);
     }
-    table_print_line(stdout, "%s.", b.p);
+    print_wrapped("%s.", b.p);
 }
 
 static void print_triggered(struct json_object *incident)
@@ -64,13 +100,12 @@ static void print_triggered(struct json_object *incident)
     struct str acked_by = am_text_of(incident, "acked_by");
 
     if (acked_by.n > 0)
-        table_print_line(stdout,
-                         "New alerts have fired since " STR_FMT " acknowledged this incident.",
-                         STR_ARG(acked_by));
+        print_wrapped("New alerts have fired since " STR_FMT " acknowledged this incident.",
+                      STR_ARG(acked_by));
     else
-        printf("This incident is not acknowledged.\n");
+        print_wrapped("This incident is not acknowledged.");
     if (json_object_object_get_ex(incident, "deferred", NULL))
-        printf("No one is being paged because the incident is waiting for support hours.\n");
+        print_wrapped("No one is being paged because the incident is waiting for support hours.");
     print_next_step(incident);
     table_print_line(stdout, "To acknowledge it, run: tocsinctl incidents ack " STR_FMT,
                      STR_ARG(am_text_of(incident, "id")));
@@ -82,7 +117,7 @@ void incident_warn_if_unreachable(struct json_object *response)
 
     if (unreachable == NULL)
         return;
-    table_print_clean("Warning: ", am_text_of(unreachable, "message"));
+    print_wrapped("Warning: " STR_FMT, STR_ARG(am_text_of(unreachable, "message")));
     JSON_EACH (am_list_of(unreachable, "urls"), it)
         table_print_clean("  ", str_from(json_object_get_string(it.o)));
     printf("\n");
@@ -96,20 +131,18 @@ void incident_print_status(struct json_object *incident)
     struct json_object *source = sources != NULL ? json_object_array_get_idx(sources, 0) : NULL;
 
     if (str_eq_c(state, "resolved"))
-        printf("This incident is resolved.\n");
+        print_wrapped("This incident is resolved.");
     else if (source != NULL)
-        table_print_line(
-            stdout, "The escalation is paused because incident %s (%s) inhibits this incident.",
-            am_text_of(source, "id").p, am_text_of(source, "title").p);
+        print_wrapped("The escalation is paused because incident %s (%s) inhibits this incident.",
+                      am_text_of(source, "id").p, am_text_of(source, "title").p);
     else if (suppressed.n > 0)
-        table_print_line(stdout,
-                         "The escalation is paused because this incident's alerts are " STR_FMT ".",
-                         STR_ARG(suppressed));
+        print_wrapped("The escalation is paused because this incident's alerts are " STR_FMT ".",
+                      STR_ARG(suppressed));
     else if (str_eq_c(state, "triggered") || am_count_of(incident, "new_alerts") > 0)
         print_triggered(incident);
     else if (am_text_of(incident, "snoozed_until").n > 0)
-        printf("This incident is snoozed. Unless it is resolved, paging resumes %s.\n",
-               time_until(incident, "snoozed_until"));
+        print_wrapped("This incident is snoozed. Unless it is resolved, paging resumes %s.",
+                      time_until(incident, "snoozed_until"));
     else if (str_eq_c(state, "acknowledged"))
         print_acknowledged(incident);
     else
@@ -131,8 +164,13 @@ static bool print_if_set(const char *name, struct str text)
 void incident_print_context(struct json_object *response)
 {
     struct json_object *first = am_object_of(response, "first_alert");
-    bool any = print_if_set("Description: ", am_text_of(first, "description"));
+    struct buf description CLEARED = BUF_EMPTY;
+    bool any;
 
+    words_add_line(&description, am_text_of(first, "description"));
+    any = description.n > 0;
+    if (any)
+        print_wrapped("Description: %s", description.p);
     JSON_EACH (am_list_of(response, "runbook_urls"), it) {
         if (json_object_is_type(it.o, json_type_string))
             any |= print_if_set("Runbook: ", json_str(it.o));
@@ -153,9 +191,14 @@ static const char *const field_names[][2] = {
     {"suppressed", "Suppressed"},
     {"title", "Title"},
     {"subject", "Subject"},
+    {"summary", "Summary"},
+    {"alarm_summary", "Summary"},
+    {"alarm_labels", "Labels"},
     {"severity", "Severity"},
     {"urgency", "Urgency"},
     {"deferred", "Waiting for support hours"},
+    {"wait_step", "In a wait step"},
+    {"group_wait_until", "Collecting alerts until"},
     {"team", "Team"},
     {"generation", "Occurrence"},
     {"affected_sites", "Affected sites"},
@@ -179,6 +222,8 @@ static const char *const field_names[][2] = {
     {"terminal", "Escalation status"},
     {"paged_by", "Paging node"},
     {"next", "Next step recipients"},
+    {"escalates_to", "Escalating would page"},
+    {"reassigned", "Reassigned"},
     {"after_ack", "Recipients after timeout"},
     {"team_because", "Ownership reason"},
     {"team_changes", "Ownership changes"},
@@ -207,6 +252,8 @@ static const char *const column_names[][2] = {
     {"state", "STATE"},
     {"holds_open", "KEEPS INCIDENT OPEN"},
     {"suppressed", "SUPPRESSED"},
+    {"inhibited", "INHIBITED"},
+    {"inhibited_by", "INHIBITED BY"},
     {"covered", "ACKNOWLEDGED"},
     {"reason", "REASON"},
     {"starts_at", "STARTED"},
@@ -253,14 +300,21 @@ static const char *display_name(const char *const table[][2], size_t n, const ch
 
 /* ---- Tables ---- */
 
+/* Returns whether only the forms of the web interface need this member of the response. */
+static bool is_for_forms(const char *key)
+{
+    return STR_IS_ONE_OF(str_from(key), "silence_matchers", "viewed", "may_return");
+}
+
 void incident_print_fields(struct json_object *incident)
 {
     struct json_object *fields = json_object_new_object();
 
     json_object_object_foreach(incident, key, value)
     {
-        (void)json_object_object_add(fields, DISPLAY_NAME(field_names, key),
-                                     json_object_get(value));
+        if (!is_for_forms(key))
+            (void)json_object_object_add(fields, DISPLAY_NAME(field_names, key),
+                                         json_object_get(value));
     }
     objects_print_fields(fields);
     json_object_put(fields);
@@ -311,6 +365,8 @@ void incident_print_section(const char *key, struct json_object *list)
                                            "LAST UPDATE", "STATE CHANGES"};
     struct json_object *rows;
 
+    if (is_for_forms(key))
+        return;
     printf("\n%s%s%s\n", cli_color(CLI_BOLD), DISPLAY_NAME(section_names, key),
            cli_color(CLI_PLAIN));
     if (strcmp(key, "timeline") == 0) {
