@@ -58,9 +58,8 @@ static void queue_copy(struct daemon *d, const struct engine_input *in)
         p->input.request.query.p = memcpy(p->body, in->request.query.p, in->request.query.n);
         p->input.request.path.p =
             memcpy(p->body + in->request.query.n + 1, in->request.path.p, in->request.path.n);
-    } else if (in->kind == ENGINE_HEALTH && in->health.logins.names.n > 0) {
-        p->body = xstrndup(in->health.logins.names.p, in->health.logins.names.n);
-        p->input.health.logins.names.p = p->body;
+    } else if (in->kind == ENGINE_HEALTH) {
+        p->body = engine_logins_copy(&p->input.health.logins);
     }
 }
 
@@ -164,7 +163,7 @@ static void on_health(void *arg)
                                          .ca_ends_wall_ms = TIME_NEVER,
                                          .crl_ends_wall_ms = TIME_NEVER}};
     const char *commit = d->program->commit != NULL ? d->program->commit : "";
-    struct buf names CLEARED = BUF_EMPTY;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct tls_server_info info;
     struct store_stats store;
 
@@ -187,9 +186,7 @@ static void on_health(void *arg)
              : DAEMON_HEALTH_MS);
     loop_timer_set(&d->health, d->health_mono_ms);
     web_health_get(d, &in.health);
-    local_logins_add_names(web_config_logins(d->web), &names);
-    in.health.logins =
-        (struct engine_logins){buf_str(&names), local_logins_hash(web_config_logins(d->web))};
+    in.health.logins = local_logins_describe(web_config_logins(d->web), scratch);
     reload_status_error(d, in.health.load_error, sizeof(in.health.load_error));
     (void)snprintf(in.health.version, sizeof(in.health.version), "%s%s%.8s", TOCSIN_VERSION,
                    commit[0] != '\0' ? "+" : "", commit);

@@ -73,7 +73,8 @@ void web_user_tag(const struct web_user *u, const char *purpose, char ret[PASSWO
     hex_text(mac, PASSWORD_TAG_N / 2, ret);
 }
 
-void local_logins_add_names(const struct local_logins *local, struct buf *b)
+/* Appends the names of the accounts and of the other logins that have a role, one per line. */
+static void add_names(const struct local_logins *local, struct buf *b)
 {
     for (size_t i = 0; i < local->users_n; i++)
         buf_add_fmt(b, STR_FMT "\n", STR_ARG(local->users[i].name));
@@ -96,4 +97,27 @@ uint64_t local_logins_hash(const struct local_logins *local)
     for (size_t i = 0; access != NULL && i < access->tokens.n; i++)
         hash += xxh64(access->tokens.v[i].user.p, access->tokens.v[i].user.n, 0);
     return hash;
+}
+
+struct engine_logins local_logins_describe(const struct local_logins *local, struct arena *a)
+{
+    size_t tokens_n = local->access != NULL ? local->access->tokens.n : 0, n = 0;
+    struct engine_credential *v =
+        ARENA_ARRAY(a, struct engine_credential, local->users_n + tokens_n + 1);
+    struct buf names CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < local->users_n; i++) {
+        if (local->users[i].name.n >= sizeof(v->name)) /* Truncated names could be confused. */
+            continue;
+        str_copy(v[n].name, sizeof(v->name), local->users[i].name);
+        web_user_tag(&local->users[i], "status check", v[n].password_tag);
+        v[n++].expires_wall_ms = TIME_NEVER;
+    }
+    for (size_t i = 0; i < tokens_n; i++) {
+        v[n] = (struct engine_credential){.expires_wall_ms =
+                                              local->access->tokens.v[i].expires_wall_ms};
+        str_copy(v[n++].name, sizeof(v->name), local->access->tokens.v[i].name);
+    }
+    add_names(local, &names);
+    return (struct engine_logins){arena_str(a, buf_str(&names)), local_logins_hash(local), v, n};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/core/access/tokens.h"
+#include "common/core/engine/engine.h"
 
 #define SESSION_LIFETIME_KEY \
     KEY_AT(session_lifetime, session_lifetime_ms, DURATION, \
@@ -45,11 +46,11 @@ enum role edge_access_role(const struct edge_access *access, struct str login);
 
 /* Returns the local account with this name, or NULL. `local` may be NULL. */
 const struct web_user *local_logins_find(const struct local_logins *local, struct str name);
-/* Appends the names of the accounts and of the other logins that have a role, one per line. */
-void local_logins_add_names(const struct local_logins *local, struct buf *b);
 /* Returns a hash of the names of the accounts and tokens, and of the roles. It does not depend on
  * their order or on any password. */
 uint64_t local_logins_hash(const struct local_logins *local);
+/* Returns the logins for an ENGINE_HEALTH input. */
+struct engine_logins local_logins_describe(const struct local_logins *local, struct arena *a);
 /* Derives a value from the account's password hash, as 32 hexadecimal digits. The value changes
  * with the password, and reveals nothing about it to someone who does not know the hash's salt. */
 #define PASSWORD_TAG_N 32

@@ -44,24 +44,35 @@ const char *login_method_name(enum login_method m)
     return names[m];
 }
 
+void *engine_logins_copy(struct engine_logins *logins)
+{
+    size_t bytes = logins->credentials_n * sizeof(*logins->credentials);
+    char *data = xcalloc(bytes + logins->names.n + 1, 1);
+
+    if (bytes > 0)
+        logins->credentials = memcpy(data, logins->credentials, bytes);
+    if (logins->names.n > 0)
+        memcpy(data + bytes, logins->names.p, logins->names.n);
+    logins->names.p = data + bytes;
+    return data;
+}
+
 struct engine_output engine_step(struct engine *e, const struct engine_input *in,
                                  struct arena *arena)
 {
     struct out out = {.engine = e, .arena = arena};
-    void *old_names = NULL;
+    void *old_logins = NULL;
     struct engine_input copy;
 
     if (in->kind == ENGINE_HEALTH) {
-        struct str names = in->health.logins.names;
-
-        old_names = unconst(e->logins.names.p);
+        old_logins = e->logins_data;
         copy = *in;
-        copy.health.logins.names.p = xstrndup(names.n > 0 ? names.p : "", names.n);
+        e->logins_data = engine_logins_copy(&copy.health.logins);
         e->logins = copy.health.logins;
         in = &copy;
     }
     out.o.wake_mono_ms = e->ops->step(e, in, &out);
-    free(old_names);
+    free(old_logins);
     if (out.o.rows_n > 0) {
         out.o.txn = e->next_txn++;
         if (out.soon_n == out.o.rows_n)
@@ -74,7 +85,7 @@ void engine_free(struct engine *e)
 {
     if (e == NULL)
         return;
-    free(unconst(e->logins.names.p));
+    free(e->logins_data);
     e->ops->free(e);
 }
 

@@ -178,12 +178,24 @@ struct engine_import {
     bool last; /* True for the last chunk of the file. */
 };
 
+/* A password or an API token, for the status check. It contains no secret. */
+struct engine_credential {
+    char name[129];
+    char password_tag[33];   /* See web_user_tag. It is "" for a token. */
+    int64_t expires_wall_ms; /* TIME_NEVER for a password. */
+};
+
 /* The logins in this node's web configuration file. */
 struct engine_logins {
     /* The local accounts and the logins in `access.roles`, each followed by a line break. */
     struct str names;
     uint64_t hash; /* See local_logins_hash. It is 0 before the first ENGINE_HEALTH input. */
+    const struct engine_credential *credentials;
+    size_t credentials_n;
 };
+
+/* Makes the logins point to a copy of their data. Returns the copy, which the caller frees. */
+void *engine_logins_copy(struct engine_logins *logins);
 
 /* Health status of this node. Expiry times are wall-clock times, or TIME_NEVER if not
  * applicable. */
@@ -203,7 +215,7 @@ struct engine_health {
     bool authentication_removed;
     /* Describes a sender whose alerts are being rejected, or "" if there is none. */
     char alerts_rejected[256];
-    /* engine_step copies the names, so they stay valid until the next ENGINE_HEALTH input. */
+    /* engine_step copies the logins, so they stay valid until the next ENGINE_HEALTH input. */
     struct engine_logins logins;
 };
 
@@ -408,7 +420,8 @@ struct engine {
     uint64_t next_send_id;
     /* ROW_KIND mask of the kinds whose rows do not have to be restored in key order. */
     uint64_t any_order_kinds;
-    struct engine_logins logins; /* From the last ENGINE_HEALTH input. Owns the names. */
+    struct engine_logins logins; /* From the last ENGINE_HEALTH input. */
+    void *logins_data;
 };
 
 /* Builds the output of the current step. The out_* functions copy their arguments into the arena

@@ -45,9 +45,10 @@ struct monitor {
      * period after a start, because the deadline follows the wall clock. */
     int64_t due_mono_ms;
     int64_t stored_wall_ms;
-    uint64_t last_fp; /* the alert of the last heartbeat; maintained by the caller */
-    bool received;    /* at least one heartbeat has been received */
-    bool missing;     /* result of the last monitors_run */
+    uint64_t last_fp;   /* the alert of the last heartbeat; maintained by the caller */
+    bool alert_expired; /* that alert has expired; maintained by the caller */
+    bool received;      /* at least one heartbeat has been received */
+    bool missing;       /* result of the last monitors_run */
     bool stored_missing;
     bool raised; /* the missing-heartbeat alert is firing; maintained by the caller */
     /* The last local heartbeat time that was reported to other nodes. Maintained by the caller. */

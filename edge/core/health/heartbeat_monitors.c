@@ -107,6 +107,48 @@ static void sync_with_alerts(struct edge *e, struct now now, struct out *out)
     }
 }
 
+/* ---- the alert of the last heartbeat ---- */
+
+/* Returns whether the sender keeps the alert firing by moving its end time, as Prometheus does. In
+ * contrast, the alert of a periodic job normally expires between two heartbeats. */
+static bool is_kept_alive(const struct alert *a)
+{
+    return a->repeated && !a->timeout;
+}
+
+/* Records the expiry in the monitor, because an expired alert is soon deleted. */
+static void note_expiry(const struct edge *e, struct monitor *m)
+{
+    const struct alert *a = alerts_find(edge_alerts(e), m->last_fp);
+
+    if (a != NULL)
+        m->alert_expired =
+            !a->firing && is_kept_alive(a) && !a->shortened && a->ends_wall_ms > a->updated_wall_ms;
+}
+
+/* A monitor's row does not name its alert, so a restart has to find the alert again. */
+static void find_last_alerts(struct edge *e)
+{
+    const struct monitors *all = &edge_modules(e)->monitors->all;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct alert *a;
+
+    for (size_t place = 0; all->n > 0 && alerts_next(edge_alerts(e), &place, &a, 1) > 0;) {
+        struct labels labels = alert_labels(a, scratch);
+
+        for (struct monitor *m = all->v; m < all->v + all->n; m++) {
+            const struct alert *last;
+
+            if (m->rule == NULL || !matchers_match(&m->rule->matchers, labels))
+                continue;
+            last = alerts_find(edge_alerts(e), m->last_fp);
+            if (last == NULL || !last->firing)
+                m->last_fp = a->fp;
+        }
+        arena_reset(scratch);
+    }
+}
+
 /* ---- life cycle ---- */
 
 void edge_monitors_config(struct edge *e, struct now now, struct out *out)
@@ -125,6 +167,7 @@ int edge_monitors_restore(struct edge *e, struct str key, struct str value, stru
 void edge_monitors_start(struct edge *e, struct now now, struct out *out)
 {
     sync_with_alerts(e, now, out);
+    find_last_alerts(e);
     edge_modules(e)->monitors->all.run_mono_ms = now.mono_ms;
 }
 
@@ -144,6 +187,7 @@ bool edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
         if (m->rule != NULL && matchers_match(&m->rule->matchers, labels)) {
             monitors_record_heartbeat(&monitors->all, m, now);
             m->last_fp = labels_fingerprint(labels);
+            m->alert_expired = false;
             matched = true;
         }
     }
@@ -179,6 +223,7 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
     for (size_t i = 0; i < monitors->all.n; i++) {
         struct monitor *m = &monitors->all.v[i];
 
+        note_expiry(e, m);
         if (m->missing == m->raised) {
             if (m->raised)
                 retry_forwarding(e, m, now, out);
@@ -259,8 +304,20 @@ struct labels edge_monitor_last_labels(const struct edge *e, struct str name, st
 
 void edge_monitors_findings(const struct edge *e, struct findings *f)
 {
-    monitors_findings(&edge_modules(e)->monitors->all,
-                      arena_fmt(f->arena, "at site " STR_FMT, STR_ARG(site_of(e))).p, f);
+    const struct monitors *all = &edge_modules(e)->monitors->all;
+
+    monitors_findings(all, arena_fmt(f->arena, "at site " STR_FMT, STR_ARG(site_of(e))).p, f);
+    for (size_t i = 0; i < all->n; i++) {
+        const struct monitor *m = &all->v[i];
+
+        if (m->rule != NULL && m->alert_expired && !m->missing)
+            findings_add(
+                f, CHECK_SENDERS, CHECK_WARNING,
+                "Check that Prometheus is running, and see its log for errors in sending alerts.",
+                "The alert for heartbeat %s has expired on edge " STR_FMT "/" STR_FMT
+                ", so its sender's other alerts may not arrive either.",
+                m->name, STR_ARG(site_of(e)), STR_ARG(edge_options(e)->node));
+    }
 }
 
 void edge_monitors_metrics(const struct edge *e, struct metrics *m)

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
+#include "common/core/monitoring/credential_report.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/receiver_report.h"
 #include "common/core/roster/address_hashes.h"
@@ -77,6 +78,20 @@ static void write_receivers(const struct edge *e, struct now now, struct json_wr
     add_deliveries(e, notifier_outages(edge_notifier(e)), now, &all);
     receiver_reports_write(w, &all, REPORTED_RECEIVERS_MAX);
     VEC_CLEAR(&all);
+}
+
+static void check_credentials(const struct edge *e, struct now now, struct findings *f,
+                              struct json_writer *w)
+{
+    const struct engine_logins *logins = &edge_health(e)->logins;
+    struct str place =
+        arena_fmt(f->arena, "at site " STR_FMT, STR_ARG(edge_config(e)->federation->site));
+
+    for (size_t i = 0; i < logins->credentials_n; i++)
+        credential_check_expiry(f, place.p, str_from(logins->credentials[i].name),
+                                logins->credentials[i].expires_wall_ms, now.wall_ms);
+    if (edge_standby(e)->key[0] != '\0')
+        password_reports_write(w, logins, str_from(edge_standby(e)->key));
 }
 
 /* Also writes the users of the standby steps, because only the global tier can check them. */
@@ -180,6 +195,7 @@ static struct str report(struct edge *e, struct str request, struct now now, str
                      "Reconnect the edge to all global nodes, or increase the size of its spool.",
                      "The spool of %s is full, so it rejects new critical alerts.", node);
     findings_add_health(&f, node, edge_health(e), now.wall_ms, w);
+    check_credentials(e, now, &f, w);
     check_standby(e, node, now, &f, w);
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
     check_labels(e, node, now, &f);

@@ -20,6 +20,7 @@ void answer_note_node(struct answer *t, const char *title, const char *site, str
     t->expires_ms = min_i64(t->expires_ms, expires_ms);
     if (report != NULL && !answer_note_receivers(t, site, name, report))
         t->partial_name = title;
+    answer_note_passwords(t, site, name, report);
     if (report == NULL) {
         t->unchecked_name = t->unchecked++ == 0 ? title : t->unchecked_name;
     } else if (t->version_name == NULL) {
@@ -177,6 +178,7 @@ struct str status_answer(const struct global *g, const struct status_reports *re
     check_nodes(&t);
     answer_check_sites(&t);
     check_agreement(&t);
+    answer_check_passwords(&t);
     answer_check_receivers(&t);
     answer_check_silences(&t);
     answer_check_paths(&t);

@@ -20,6 +20,10 @@ struct answer {
         size_t n, cap;
     } receivers;
     struct {
+        struct password_copy *v;
+        size_t n, cap;
+    } passwords;
+    struct {
         struct edge_path *v;
         size_t n, cap;
         size_t edges;               /* Includes the edges that have reported no paths. */
@@ -50,6 +54,10 @@ bool answer_note_receivers(struct answer *t, const char *site, struct str node,
                            const struct json_view *report);
 /* Compares the secret files of all recorded receivers, and writes the array "receivers". */
 void answer_check_receivers(struct answer *t);
+void answer_note_passwords(struct answer *t, const char *site, struct str node,
+                           const struct json_view *report);
+/* Compares the recorded passwords between the global nodes, and within each edge group. */
+void answer_check_passwords(struct answer *t);
 void answer_note_severity(struct answer *t, struct str severity);
 void answer_check_silences(struct answer *t);
 

@@ -14,6 +14,7 @@ struct sighting {
     uint64_t monitors;
     int64_t quiet_ms, latency_ms, ahead_ms;
     const struct json_view *probe;
+    struct str standby_url;
 };
 
 /* An edge group has its own paging duty, so the answer treats it as a site. */
@@ -82,7 +83,8 @@ void answer_read_edges(struct answer *t, struct str expected)
                          INTO("name", &s.name), INTO("holder", &s.holder),
                          INTO("contact", &s.contact), INTO("duty", &s.duty),
                          INTO("quiet_ms", &s.quiet_ms), INTO("latency_ms", &s.latency_ms),
-                         INTO("ahead_ms", &s.ahead_ms), INTO_OBJECT("probe", &s.probe)) == 0 &&
+                         INTO("ahead_ms", &s.ahead_ms), INTO("standby_url", &s.standby_url),
+                         INTO_OBJECT("probe", &s.probe)) == 0 &&
                 JSON_GET(s.probe, NULL, INTO("built", &s.built), INTO("no_alerts", &s.no_alerts),
                          INTO("monitors", &s.monitors)) == 0 &&
                 s.contact <= EDGE_PROBED)
@@ -347,6 +349,40 @@ static void check_group(struct answer *t, const struct sighting *first, const st
     }
 }
 
+struct site_url {
+    struct str url, site;
+};
+
+static int by_url(const void *x, const void *y)
+{
+    const struct site_url *a = x, *b = y;
+    int order = str_cmp(a->url, b->url);
+
+    return order != 0 ? order : str_cmp(a->site, b->site);
+}
+
+/* Edges that are down are skipped, because they may have moved to another site. */
+static void check_shared_urls(struct answer *t)
+{
+    struct site_url *v = ARENA_ARRAY(t->a, struct site_url, t->edges.n + 1);
+    size_t n = 0;
+
+    VEC_EACH (&t->edges, const struct sighting, s) {
+        if (s->contact != EDGE_DOWN && s->standby_url.n > 0)
+            v[n++] = (struct site_url){s->standby_url, s->site};
+    }
+    qsort(v, n, sizeof(*v), by_url);
+    for (size_t i = 1; i < n; i++) {
+        if (str_eq(v[i - 1].url, v[i].url) && !str_eq(v[i - 1].site, v[i].site))
+            findings_add(&t->f, CHECK_STANDBY, CHECK_WARNING,
+                         "Give each site its own URL, with web_url in the federation file or with "
+                         "--web.external-url.",
+                         "Sites %s and %s have the same edge URL %s, so the links in standby pages "
+                         "can lead to the wrong site.",
+                         v[i - 1].site.p, v[i].site.p, v[i].url.p);
+    }
+}
+
 void answer_check_sites(struct answer *t)
 {
     struct totals all = {.edges = 0};
@@ -358,6 +394,7 @@ void answer_check_sites(struct answer *t)
         check_group(t, &t->edges.v[i], &t->edges.v[next], &all);
     }
     json_close_array(&t->w);
+    check_shared_urls(t);
     if (all.groups == 0) {
         findings_add(&t->f, CHECK_EDGES, CHECK_CRITICAL,
                      "Start the edges, and see their logs for connection errors.",

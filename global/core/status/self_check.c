@@ -5,6 +5,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
+#include "common/core/monitoring/credential_report.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/post_sample.h"
 #include "common/core/monitoring/receiver_report.h"
@@ -185,6 +186,17 @@ static void copy_receivers(struct self_check *t, const struct json_view *report,
     VEC_CLEAR(&all);
 }
 
+/* The passwords count toward the limit of the receivers, and leave half of it to them. */
+static void copy_passwords(struct self_check *t, const struct json_view *report,
+                           struct json_writer *w)
+{
+    size_t before = w->out->n;
+
+    if (t->receivers_bytes < RECEIVERS_BYTES_MAX / 2)
+        password_reports_copy(w, report);
+    t->receivers_bytes += w->out->n - before;
+}
+
 static void copy_paths(struct self_check *t, const struct json_view *report, struct json_writer *w,
                        struct arena *scratch)
 {
@@ -245,6 +257,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
              kv_bool("no_alerts", no_alerts), KV("monitors", monitors),
              KV("repeated_ms", repeated_ms), KV("unposted_ms", unposted_ms));
     copy_receivers(t, report, w);
+    copy_passwords(t, report, w);
     copy_paths(t, report, w, scratch);
     copy_posts(t, report, w);
     drill_status_copy(json_view_find(report, STR("drill")), w);
@@ -310,6 +323,7 @@ static void write_edge(const struct global *g, const struct stream *s, struct js
     JSON_PUT(w, KV("site", s->site->name), KV("group", s->group), KV("name", s->node),
              KV("contact", (unsigned)contact), kv_bool("duty", duty_allows_send(g, s)),
              KV("holder", duty_reported_lately(g, s) ? s->holder : ""));
+    json_put_nonempty(w, "standby_url", str_from(s->standby_url));
     if (is_heard)
         json_put_i64(w, "quiet_ms", node_now(g).mono_ms - s->direct_mono_ms);
     if (s->clock_known)
@@ -346,6 +360,16 @@ static void check_receivers(const struct global *g, struct findings *f, struct j
     VEC_CLEAR(&all);
 }
 
+static void check_credentials(const struct global *g, struct findings *f, struct json_writer *w)
+{
+    const struct global_config *c = node_config(g);
+
+    for (size_t i = 0; c->access != NULL && i < c->access->tokens.n; i++)
+        credential_check_expiry(f, "at the global tier", c->access->tokens.v[i].name,
+                                c->access->tokens.v[i].expires_wall_ms, node_now(g).wall_ms);
+    password_reports_write(w, &node_context(g)->health.logins, c->secret);
+}
+
 static void check_node(const struct global *g, size_t firing, struct findings *f,
                        struct json_writer *w)
 {
@@ -372,6 +396,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
     safety_net_findings(g, f);
     edit_alarms_findings(g, f);
     check_receivers(g, f, w);
+    check_credentials(g, f, w);
     findings_write(w, f);
 }
 

@@ -9,7 +9,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from alert_rules import prometheus_folder
 from cluster import USER, Cluster, Receiver, free_port_base, request, wait_for
+from passwords import bcrypt
 from web_company import moment
 
 SITES, GLOBALS = {"ams1": ["e1", "e2"], "fra1": ["e1", "e2"]}, ["g1", "g2", "g3"]
@@ -43,6 +45,16 @@ receivers: [{{name: pager, webhook_configs: [{{url: "@RECEIVER@/standby"}}]}}]
 
 
 class Deployment(Cluster):
+    @staticmethod
+    def web_files(nodes):
+        return [f"web-{node.replace('/', '-')}.yml" for node in nodes]
+
+    def start(self, name, argv):
+        """Gives each node its own web.yml, because the nodes read that file without a reload."""
+        [own] = self.web_files([name])
+        self.write(own, Path(self.path("web.yml")).read_text())
+        super().start(name, [word.replace("=web.yml", f"={own}") for word in argv])
+
     def status(self, *args, node="g1"):
         return subprocess.run([self.program("tocsinctl"), "status", "--global.url", self.global_url(node, credentials=True), *args],
                               capture_output=True, text=True, check=False)
@@ -303,8 +315,29 @@ def test_a_standby_step_names_a_removed_user(d):
 
 def test_an_edge_has_the_login_of_a_removed_user(d):
     hashed = Path(d.path("web.yml")).read_text().split()[-1]
-    with d.edited(["web.yml"], "basic_auth_users:\n", f"basic_auth_users:\n  carl: {hashed}\n", EDGES + GLOBALS):
+    with d.edited(d.web_files(EDGES + GLOBALS), "basic_auth_users:\n", f"basic_auth_users:\n  carl: {hashed}\n", EDGES + GLOBALS):
         d.expect(WARNING, "Edge fra1/e2 has the login carl")
+
+
+@pytest.mark.parametrize(("changed", "rest", "problem"), [
+    (["g1", "g2"], "g3", "The password hash of ann on g3 differs from that on g1, g2"),
+    (["fra1/e1"], "fra1/e2", "The password hash of ann at site fra1 on e2 differs from that on e1")])
+def test_a_password_was_changed_on_only_some_nodes(d, changed, rest, problem):
+    old, new = bcrypt("old"), bcrypt("new")
+    with d.edited(d.web_files(EDGES + GLOBALS), "users:\n", f"users:\n  ann: {old}\n", EDGES + GLOBALS), \
+            d.edited(d.web_files(changed), old, new, changed):
+        answer = d.expect(WARNING, problem, "-o", "json", node="g3")
+        assert "hash of demo" not in answer and not re.search(r"\$2|[0-9a-f]{16}", answer)
+        with d.edited(d.web_files([rest]), old, new, [rest]):  # Other sites and the other tier may have their own passwords.
+            d.expect(OK)
+
+
+def test_two_sites_share_an_edge_url(d):
+    shared = STANDBY + "web_url: https://fra1.example.org\n"
+    with d.edited(["fra1-e1.yml", "fra1-e2.yml", "ams1-e1.yml", "ams1-e2.yml"], STANDBY, shared, EDGES):
+        assert states(d.expect(WARNING, "Sites ams1 and fra1 have the same edge URL https://fra1.example.org,"))["Standby"] == "warning"
+        with d.edited(["ams1-e1.yml", "ams1-e2.yml"], "fra1.example", "ams1.example", EDGES):
+            d.expect(OK)
 
 
 def test_no_one_is_on_call(d):
@@ -439,6 +472,39 @@ def test_a_site_has_never_received_an_alert_and_then_loses_its_watchdog(tmp_path
             with d.edited(["fra1-e1.yml"], "every: 1s", "every: 1h", ["fra1/e1"]):
                 d.send_watchdog("fra1")
                 d.expect(OK, "monitored by heartbeats at 1 of 1 sites")
+
+
+def test_watchdog_expires_when_prometheus_stops(tmp_path):
+    def repeats():
+        alerts = request(d.url("fra1/e1") + "/api/v2/alerts?filter=alertname%3DWatchdog", user=d.edge_user)[1]
+        ends.update(alert["endsAt"] for alert in alerts)
+        return len(ends) > 2
+
+    ends = set()
+    with deployed(tmp_path, {"fra1": ["e1"]}, ["g1"], FEDERATION.replace("expected: 2", "expected: 1") + WATCHDOG, has_alerts=False) as d:
+        edge = {"static_configs": [{"targets": [d.address("fra1/e1")]}], "basic_auth": {"username": USER, "password": "demo"}}
+        d.write("rules.yml", "groups: [{name: watchdog, interval: 2s, rules: [{alert: Watchdog, expr: vector(1)}]}]")
+        d.write("prometheus.yml", json.dumps({"rule_files": ["rules.yml"], "alerting": {"alertmanagers": [edge]}}))
+        d.start("prometheus", [f"{prometheus_folder()}/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
+                               "--rules.alert.resend-delay=1s", f"--web.listen-address={d.address('prometheus')}"])
+        d.expect(OK)
+        wait_for("Prometheus to repeat the alert", 90, repeats)
+        d.kill("prometheus")
+        d.expect(WARNING, "The alert for heartbeat watchdog has expired on edge fra1/e1")
+        d.send_watchdog("fra1")
+        d.expect(OK)
+
+
+def test_tokens_expire_soon(tmp_path):
+    ends = {"lapsed": moment(-DAY), "soon": moment(13 * DAY), "later": moment(15 * DAY), "permanent": "never"}
+    tokens = [{"name": name, "hash": f"sha256:{n:064}", "purpose": "metrics", "expires": at} for n, (name, at) in enumerate(ends.items())]
+    with small_deployment(tmp_path) as d:
+        for name in ("global.yml", *d.web_files(["fra1/e1"])):
+            d.write(name, Path(d.path(name)).read_text() + f"access: {json.dumps({'tokens': tokens})}\n")
+        d.reload(["g1"])  # The edge reads its web.yml without a reload.
+        assert re.findall("The API token (.*)", d.expect(WARNING, "(?s)soon at the global tier.*soon at site")) == [
+            f"{name} at {place} {verb} on {ends[name][:10]} (UTC)."
+            for place in ("the global tier", "site fra1") for name, verb in (("lapsed", "expired"), ("soon", "expires"))]
 
 
 def test_a_disk_is_nearly_full(tmp_path):

@@ -4,6 +4,10 @@
 #include "tests/unit/edge/uplink_world.h"
 
 #include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/core/monitoring/findings.h"
+#include "edge/core/health/heartbeat_monitors.h"
+#include "edge/core/node/node.h"
 
 #define HEARTBEATS \
     "heartbeats:\n" \
@@ -142,6 +146,64 @@ static void restart(struct world *w, int64_t downtime_ms)
     w->d.now.mono_ms += downtime_ms;
     w->d.now.wall_ms += downtime_ms;
     edge_restart(&w->d, CONFIG, w->fed);
+}
+
+#define DAILY "heartbeats: [{name: watchdog, matchers: [alertname=Watchdog], every: 1d}]\n"
+
+static bool reports_expiry(struct world *w)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct findings f = {.arena = a};
+    bool found;
+
+    edge_monitors_findings(edge_of(w->d.engine), &f);
+    found = f.n > 0 && str_contains(f.v[0].problem, STR("has expired"));
+    VEC_CLEAR(&f);
+    return found;
+}
+
+static void an_expired_watchdog_is_reported_until_it_returns(void **state UNUSED)
+{
+    for (int restarts = 0; restarts < 2; restarts++) {
+        struct world w;
+
+        setup(&w, FED DAILY);
+        (void)run_for(&w, 3 * MS_PER_MIN, true);
+        if (restarts)
+            restart(&w, MS_PER_H);
+        (void)run_for(&w, MS_PER_MIN, false);
+        assert_false(reports_expiry(&w));
+        (void)run_for(&w, (restarts ? 10 : 3) * MS_PER_MIN, false);
+        assert_true(reports_expiry(&w));
+        (void)run_for(&w, 40 * MS_PER_MIN, false); /* The alert is deleted. */
+        assert_true(reports_expiry(&w));
+        post_watchdog(&w.d);
+        assert_false(reports_expiry(&w));
+        teardown(&w);
+    }
+}
+
+static void the_alert_of_a_periodic_job_may_end_between_heartbeats(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct world w;
+
+    setup(&w, FED DAILY);
+    post_watchdog(&w.d);
+    (void)run_for(&w, 10 * MS_PER_MIN, false);
+    assert_false(reports_expiry(&w));
+
+    (void)run_for(&w, 3 * MS_PER_MIN, true);
+    assert_int_equal(
+        edge_post(&w.d, arena_fmt(a,
+                                  "[{\"labels\":{\"alertname\":\"Watchdog\",\"severity\":\"none\"},"
+                                  "\"startsAt\":\"2025-12-31T00:00:00Z\",\"endsAt\":\"%s\"}]",
+                                  time_rfc3339_ms(a, w.d.now.wall_ms).p)
+                            .p),
+        200);
+    (void)run_for(&w, 10 * MS_PER_MIN, false);
+    assert_false(reports_expiry(&w));
+    teardown(&w);
 }
 
 static void restart_does_not_fire_resolve_or_repeat_the_alert(void **state)
@@ -289,6 +351,8 @@ int main(void)
         cmocka_unit_test(missing_heartbeat_alert_describes_the_problem),
         cmocka_unit_test(resolved_alert_does_not_count_as_a_heartbeat),
         cmocka_unit_test(restart_does_not_fire_resolve_or_repeat_the_alert),
+        cmocka_unit_test(an_expired_watchdog_is_reported_until_it_returns),
+        cmocka_unit_test(the_alert_of_a_periodic_job_may_end_between_heartbeats),
         cmocka_unit_test(alert_is_forwarded_once_the_spool_has_room),
         cmocka_unit_test(removing_or_changing_a_monitor_resolves_its_alert),
         cmocka_unit_test(monitor_state_is_shown_in_the_api_and_metrics),
