@@ -37,37 +37,6 @@ size_t words_find(struct str text, struct str name)
     return text.n;
 }
 
-static bool is_word_boundary(struct str identifier, size_t at)
-{
-    return at == 0 || at == identifier.n || !ascii_is_alnum(identifier.p[at - 1]) ||
-           !ascii_is_alnum(identifier.p[at]) || ascii_lower(identifier.p[at]) != identifier.p[at];
-}
-
-static bool is_separator(char c)
-{
-    return c == '-' || c == '_' || c == ' ';
-}
-
-static bool has_words_at(struct str identifier, size_t at, struct str words)
-{
-    for (size_t i = 0; i < words.n; i++) {
-        if (is_separator(words.p[i]))
-            at += at < identifier.n && is_separator(identifier.p[at]);
-        else if (at == identifier.n || ascii_lower(identifier.p[at++]) != ascii_lower(words.p[i]))
-            return false;
-    }
-    return is_word_boundary(identifier, at);
-}
-
-bool words_in_identifier(struct str identifier, struct str words)
-{
-    for (size_t at = 0; words.n > 0 && at < identifier.n; at++) {
-        if (is_word_boundary(identifier, at) && has_words_at(identifier, at, words))
-            return true;
-    }
-    return false;
-}
-
 void words_add_line(struct buf *b, struct str text)
 {
     size_t begin = b->n;

@@ -6,8 +6,5 @@
 /* Returns the index of the first occurrence of `name` that is not part of a longer name or of a
  * URL, or text.n if there is none. For example, "db1" is not found in "db10" or "db1-old". */
 size_t words_find(struct str text, struct str name);
-/* Returns whether an identifier has these words, ignoring case and punctuation. For example,
- * "LoadBalancerDown" has "load-balancer", but not "lance". */
-bool words_in_identifier(struct str identifier, struct str words);
 /* Appends the trimmed text, with one space for each run of white space and control characters. */
 void words_add_line(struct buf *b, struct str text);

@@ -47,7 +47,7 @@ static void use_display_detail(struct json_object *incident)
 }
 
 /* Sets the title for a terminal, such as "DiskFull (db): db1, db2". Scripts get a title that does
- * not change with the incident's alerts. */
+ * not change with the incident's alerts, unless its detail is an exporter or too long. */
 static void complete_title_with_subject(struct json_object *incident)
 {
     struct str subject = am_text_of(incident, "subject");
@@ -89,7 +89,7 @@ void incidents_print(struct json_object *list)
     size_t n = ARRAY_SIZE(columns) - (add_source_ids(list) ? 0 : 1);
 
     JSON_EACH (list, it) {
-        if (isatty(STDOUT_FILENO))
+        if (isatty(STDOUT_FILENO) || json_object_object_get_ex(it.o, "display_detail", NULL))
             complete_title_with_subject(it.o);
         else
             complete_title(it.o);

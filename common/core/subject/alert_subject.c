@@ -4,27 +4,31 @@
 #include "common/base/text/search.h"
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
+#include "common/core/subject/label_kinds.h"
 
 #define LABELS_READ 64
 #define PROSE_BYTES_READ 2048
-#define VALUES_SHOWN 4
+#define VALUES_SHOWN 8
+/* A single mention can be a coincidence, such as "failed" for state="failed". */
+#define ENOUGH_MENTIONS 2
 #define VALUE_BYTES_SHOWN 100
 #define DETAIL_BYTES_SHOWN 64
-#define UNMENTIONED SIZE_MAX
+#define UNMENTIONED (SIZE_MAX / 2)
+#define LABEL_LIST_START STR("map[")
 
 struct subject_value {
     const struct label *label;
     struct str text; /* The label's value, or its host if the prose omits the port. */
-    size_t position; /* Where the prose first mentions the value. */
+    size_t position; /* Where the prose first mentions the value, or UNMENTIONED plus its kind. */
     bool differs;
 };
 
 struct alert_subject {
     struct labels labels;
+    enum label_kind *kinds;  /* One for each label. */
     struct subject_value *v; /* In the order of their positions. */
     size_t n;
-    struct str site;      /* "" unless the peers are at several sites. */
-    bool names_an_object; /* The prose mentions more than a job or a service. */
+    struct str site; /* "" unless the peers are at several sites. */
 };
 
 struct peers {
@@ -34,36 +38,14 @@ struct peers {
 
 /* ---- kinds of labels and values ---- */
 
-/* A message shows these labels in other places. */
-static bool is_heading(struct str name)
+static enum label_kind kind_of(const struct alert_subject *s, const struct label *l)
 {
-    return STR_IS_ONE_OF(name, "alertname", "severity", "site", "team");
+    return s->kinds[l - s->labels.v];
 }
 
-static struct str without_port(struct str value)
+static bool is_flag(struct str value)
 {
-    size_t end = value.n;
-
-    while (end > 0 && ascii_is_digit(value.p[end - 1]))
-        end--;
-    return end > 1 && end < value.n && value.p[end - 1] == ':' ? str_sub(value, 0, end - 1) : value;
-}
-
-/* Such a program reports on other things, and Prometheus adds its name to all of their series. */
-static bool is_exporter(struct str value)
-{
-    return str_contains(value, STR("exporter")) || str_contains(value, STR("-metrics")) ||
-           str_ends(value, STR("kubelet")) || str_ends(value, STR("cadvisor"));
-}
-
-/* On Kubernetes, an IP address with a port belongs to the exporter's pod. Elsewhere, it may be the
- * only name of the host. */
-static bool is_scrape_address(const struct alert_subject *s, struct str value)
-{
-    bool is_address =
-        without_port(value).n < value.n && (ascii_is_digit(value.p[0]) || value.p[0] == '[');
-
-    return is_exporter(value) || (is_address && labels_get(s->labels, STR("namespace")).n > 0);
+    return STR_IS_ONE_OF_NOCASE(value, "true", "false");
 }
 
 /* Such a value means nothing without the name of its label. */
@@ -72,7 +54,7 @@ static bool needs_name(struct str value)
     int64_t number;
 
     return (value.n == 1 && ascii_is_alnum(value.p[0])) || str_to_i64(value, &number) ||
-           STR_IS_ONE_OF_NOCASE(value, "true", "false");
+           is_flag(value);
 }
 
 /* ---- finding the values ---- */
@@ -96,7 +78,8 @@ static bool differs_in_port(const struct label *l, struct peers peers)
     for (size_t i = 0; i < peers.n; i++) {
         struct str other = labels_get(peers.v[i].labels, l->name);
 
-        if (!str_eq(other, l->value) && str_eq(without_port(other), without_port(l->value)))
+        if (!str_eq(other, l->value) &&
+            str_eq(label_value_without_port(other), label_value_without_port(l->value)))
             return true;
     }
     return false;
@@ -117,77 +100,74 @@ static void add_value(struct alert_subject *s, struct subject_value value)
 
 static void add_label(struct alert_subject *s, const struct label *l, bool is_own)
 {
-    add_value(s, (struct subject_value){l, l->value, UNMENTIONED, is_own});
+    add_value(s, (struct subject_value){l, l->value, UNMENTIONED + kind_of(s, l), is_own});
 }
 
-/* A digit, a truth value or a word of the alert's name matches by chance, unless it follows the
- * name of its label, as in "shard 3". A word also counts as a part of a path, as in "shop/queue".
- */
-static bool is_coincidence(const struct alert_subject *s, const struct subject_value *value,
-                           struct str prose)
+void alert_prose_add(struct buf *b, struct str text)
 {
-    struct str name = str_sub(labels_get(s->labels, STR("alertname")), 0, VALUE_BYTES_SHOWN);
-    struct str before = str_trim(str_sub(prose, 0, value->position));
-
-    if (str_ends_nocase(before, value->label->name))
-        return false;
-    if ((value->text.n == 1 && needs_name(value->text)) ||
-        STR_IS_ONE_OF(value->text, "true", "false"))
-        return true;
-    return !str_ends(before, STR("/")) && words_in_identifier(name, value->text);
+    for (size_t at; (at = str_find(text, LABEL_LIST_START)) < text.n;) {
+        buf_add_str(b, str_sub(text, 0, at));
+        at += LABEL_LIST_START.n;
+        for (int depth = 1; depth > 0 && at < text.n; at++)
+            depth += (text.p[at] == '[') - (text.p[at] == ']');
+        text = str_sub(text, at, text.n);
+    }
+    buf_add_str(b, text);
 }
 
-static void add_mentioned(struct alert_subject *s, struct labels annotations, struct peers peers)
+/* Returns the number of mentioned labels, apart from the host and the scrape. */
+static size_t add_mentioned(struct alert_subject *s, struct labels annotations, struct peers peers)
 {
     static const struct str keys[] = {STR_INIT("summary"), STR_INIT("description"),
                                       STR_INIT("message")};
     struct buf b CLEARED = BUF_EMPTY;
+    size_t mentions = 0;
 
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        buf_add_str(&b, str_sub(labels_get(annotations, keys[i]), 0, PROSE_BYTES_READ));
+        alert_prose_add(&b, str_sub(labels_get(annotations, keys[i]), 0, PROSE_BYTES_READ));
         buf_add_char(&b, '\n');
     }
     LABELS_EACH (&s->labels, l) {
-        struct subject_value value = {.label = l, .text = without_port(l->value)};
+        struct subject_value value = {.label = l, .text = label_value_without_port(l->value)};
         struct str prose = buf_str(&b);
+        enum label_kind kind = kind_of(s, l);
 
-        value.position = words_find(prose, value.text);
-        if (value.position == prose.n || is_heading(l->name))
+        value.position = kind == LABEL_HEADING ? prose.n : words_find(prose, value.text);
+        if (value.position == prose.n)
             continue;
         value.differs = differs(l, peers);
-        if (!value.differs && is_coincidence(s, &value, prose))
-            continue;
         if (str_starts(str_sub(prose, value.position, prose.n), l->value) ||
             differs_in_port(l, peers))
             value.text = l->value;
+        if (kind >= LABEL_EXPORTER)
+            value.position = UNMENTIONED + kind; /* It must not displace the object. */
         add_value(s, value);
-        s->names_an_object |= !STR_IS_ONE_OF(l->name, "job", "service");
+        mentions += kind != LABEL_HOST && kind < LABEL_EXPORTER;
     }
+    return mentions;
 }
 
-/* Returns `instance`, or else the label that other senders and aggregated series have instead. */
-static const struct label *find_instance(const struct alert_subject *s)
+static void add_unmentioned(struct alert_subject *s, size_t mentions, struct peers peers)
 {
-    static const struct str names[] = {STR_INIT("instance"), STR_INIT("host"), STR_INIT("hostname"),
-                                       STR_INIT("pod"), STR_INIT("node")};
+    /* The summaries of tocsin's own alarms are complete. */
+    bool needs_all = mentions < ENOUGH_MENTIONS &&
+                     !str_starts(labels_get(s->labels, STR("alertname")), STR("Tocsin"));
+    bool has_specific = false;
 
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        LABELS_EACH (&s->labels, l) {
-            if (str_eq(l->name, names[i]))
-                return l;
-        }
-    }
-    return NULL;
-}
+    LABELS_EACH (&s->labels, l) {
+        enum label_kind kind = kind_of(s, l);
 
-/* A disk, a database or an interface cannot be found without its host. A Kubernetes object can. */
-static bool lacks_host(const struct alert_subject *s)
-{
-    for (size_t i = 0; i < s->n; i++) {
-        if (STR_IS_ONE_OF(s->v[i].label->name, "host", "hostname", "pod", "node"))
-            return false;
+        if (kind >= LABEL_EXPORTER || is_flag(l->value))
+            continue;
+        if (needs_all || kind == LABEL_HOST || kind == LABEL_PLACEMENT)
+            add_label(s, l, differs(l, peers));
+        has_specific |= kind != LABEL_NAMESPACE && kind != LABEL_SCOPE;
     }
-    return labels_get(s->labels, STR("namespace")).n == 0;
+    /* Such an alert can only be about the scraped job. */
+    LABELS_EACH (&s->labels, l) {
+        if (needs_all && !has_specific && str_eq_c(l->name, "job"))
+            add_label(s, l, differs(l, peers));
+    }
 }
 
 static bool is_distinct_from(const struct alert_subject *s, const struct notice_alert *peer)
@@ -201,11 +181,13 @@ static bool is_distinct_from(const struct alert_subject *s, const struct notice_
 
 static void distinguish_from(struct alert_subject *s, const struct notice_alert *peer)
 {
-    /* The labels of the heading are the last resort. */
-    for (int pass = 0; pass < 2 && !is_distinct_from(s, peer); pass++) {
+    /* The labels of the scrape and then those of the heading are the last resort. */
+    static const enum label_kind last_kinds[] = {LABEL_SCOPE, LABEL_SCRAPE, LABEL_HEADING};
+
+    for (size_t i = 0; i < ARRAY_SIZE(last_kinds) && !is_distinct_from(s, peer); i++) {
         LABELS_EACH (&s->labels, l) {
-            if (differs_from(l, peer) && !str_eq_c(l->name, "site") &&
-                (pass > 0 || !is_heading(l->name)))
+            if (kind_of(s, l) <= last_kinds[i] && differs_from(l, peer) &&
+                !str_eq_c(l->name, "site"))
                 add_label(s, l, true);
         }
     }
@@ -223,13 +205,9 @@ const struct alert_subject *alert_subject_find(struct arena *a, const struct not
                                 alert->labels.n < LABELS_READ ? alert->labels.n : LABELS_READ};
     s->v = ARENA_ARRAY(a, struct subject_value, s->labels.n);
     s->site = differs(&site, compared) ? site.value : STR_EMPTY;
-    add_mentioned(s, alert->annotations, compared);
-    const struct label *instance = find_instance(s);
-    bool is_own = instance != NULL && differs(instance, compared);
-
-    if (instance != NULL && (!s->names_an_object ||
-                             ((is_own || lacks_host(s)) && !is_scrape_address(s, instance->value))))
-        add_label(s, instance, is_own);
+    s->kinds = ARENA_ARRAY(a, enum label_kind, s->labels.n);
+    label_kinds_of(s->labels, s->kinds);
+    add_unmentioned(s, add_mentioned(s, alert->annotations, compared), compared);
     for (size_t i = 0; i < compared.n; i++) {
         if (&peers[i] != alert)
             distinguish_from(s, &peers[i]);
@@ -243,6 +221,22 @@ static bool has_words(struct str text, struct str words)
 {
     text = str_sub(text, 0, PROSE_BYTES_READ);
     return words_find(text, words) < text.n;
+}
+
+/* A number counts only after the name of its label, as in "GPU: 1", but not in "for 1 minute". */
+static bool is_shown(struct str text, const struct subject_value *value)
+{
+    text = str_sub(text, 0, PROSE_BYTES_READ);
+    for (size_t at; (at = words_find(text, value->text)) < text.n;
+         text = str_sub(text, at + value->text.n, text.n)) {
+        size_t end = at;
+
+        while (end > 0 && !ascii_is_alnum(text.p[end - 1]))
+            end--;
+        if (!needs_name(value->text) || str_ends_nocase(str_sub(text, 0, end), value->label->name))
+            return true;
+    }
+    return false;
 }
 
 static void add_separator(struct buf *b, const char *separator)
@@ -293,7 +287,7 @@ static void choose(const struct alert_subject *s, enum subject_part part, struct
 
     for (unsigned pass = SUBJECT_OWN; pass >= SUBJECT_SHARED; pass--) {
         for (size_t i = 0; (part & pass) != 0 && i < s->n && n < VALUES_SHOWN; i++) {
-            if (s->v[i].differs != (pass == SUBJECT_OWN) || has_words(shown, s->v[i].text) ||
+            if (s->v[i].differs != (pass == SUBJECT_OWN) || is_shown(shown, &s->v[i]) ||
                 is_repeated(s, chosen, i))
                 continue;
             chosen[i] = true;
@@ -364,10 +358,26 @@ struct str alert_subject_list(struct arena *a, const struct alert_subject *const
 
 /* ---- the detail in a title ---- */
 
-static bool is_in_subject(const struct alert_subject *s, struct str value)
+/* Without an object, the exporter itself may be the problem. */
+static bool names_an_object(const struct alert_subject *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        enum label_kind kind = kind_of(s, s->v[i].label);
+
+        if (s->v[i].position < UNMENTIONED || kind == LABEL_PLACEMENT || kind == LABEL_OBJECT)
+            return true;
+    }
+    return false;
+}
+
+static bool is_omitted_exporter(const struct alert_subject *s, struct str value)
 {
     for (size_t i = 0; i < s->n; i++) {
         if (str_eq(s->v[i].label->value, value))
+            return false;
+    }
+    LABELS_EACH (&s->labels, l) {
+        if (kind_of(s, l) == LABEL_EXPORTER && str_eq(l->value, value))
             return true;
     }
     return false;
@@ -391,7 +401,7 @@ static bool remove_exporter(struct buf *b, const struct alert_subject *s, struct
 
     for (struct str value; str_split(&detail, ',', &value);) {
         value = str_trim(value);
-        if (is_scrape_address(s, value) && !is_in_subject(s, value)) {
+        if (is_omitted_exporter(s, value)) {
             found = true;
             continue;
         }
@@ -407,20 +417,13 @@ struct str alert_subject_detail(struct arena *a, const struct alert_subject *s, 
     bool chosen[LABELS_READ] = {0};
     bool is_long = detail.n > DETAIL_BYTES_SHOWN && str_contains(detail, STR(", "));
 
-    if (!s->names_an_object ||
-        !(is_long || (is_exporter(detail) && remove_exporter(&b, s, detail))))
+    if (!names_an_object(s) || !(is_long || remove_exporter(&b, s, detail)))
         return detail;
     choose(s, SUBJECT_SHARED, STR_EMPTY, chosen);
     for (size_t i = 0; i < s->n; i++) {
-        if (chosen[i])
+        if (chosen[i] && kind_of(s, s->v[i].label) != LABEL_EXPORTER)
             add_to_detail(&b, &s->v[i]);
     }
-    /* The instance may be all that distinguishes this incident from another. */
-    const struct label *instance = find_instance(s);
-
-    if (is_long && instance != NULL && !is_scrape_address(s, instance->value) &&
-        !is_in_subject(s, instance->value) && has_words(detail, instance->value))
-        add_to_detail(&b, &(struct subject_value){.label = instance, .text = instance->value});
     return buf_take(&b, a);
 }
 

@@ -1,14 +1,14 @@
 /* Says what an alert is about, such as a host or a pod. This is its subject.
  *
- * No list of label names fits every rule, but a rule's author has put the important labels into its
- * summary or description. The subject therefore consists of the label values that these texts
- * mention, or else of the instance. Among the alerts of an incident, it also has enough other
- * values to tell them apart.
+ * The subject consists of the host and the labels that the summary or description mentions. If they
+ * mention fewer than two other labels, it has all labels that do not describe the scrape
+ * (label_kinds.h). Among the alerts of an incident, it also has enough values to tell them apart.
  *
  * The functions read only the labels and annotations of an alert, and a bounded part of them. Their
  * results are single lines that omit the values in `shown`, a text that the reader already sees. */
 #pragma once
 
+#include "common/base/buf.h"
 #include "common/core/model/notice.h"
 
 #define ALERT_SUBJECT_COMPARED_MAX \
@@ -27,7 +27,7 @@ enum subject_part {
 /* `peers` are the alerts of the incident, and may include `alert`. The result borrows from it. */
 const struct alert_subject *alert_subject_find(struct arena *a, const struct notice_alert *alert,
                                                const struct notice_alert *peers, size_t peers_n);
-/* Returns at most four values, and prefers those that differ. */
+/* Returns at most eight values, and prefers those that differ. */
 struct str alert_subject_text(struct arena *a, const struct alert_subject *s,
                               enum subject_part part, struct str shown);
 /* Like alert_subject_text, but says what each value is, as in "namespace shop, pod web-1". */
@@ -40,6 +40,9 @@ struct str alert_subject_list(struct arena *a, const struct alert_subject *const
 /* Returns what a title shows for an incident's detail, which lists the values of its grouping
  * labels. The shared values replace an exporter's name, or a list that is too long to read. */
 struct str alert_subject_detail(struct arena *a, const struct alert_subject *s, struct str detail);
+
+/* Appends an annotation without the list that {{ $labels }} prints, which mentions no label. */
+void alert_prose_add(struct buf *b, struct str text);
 
 /* These shortcuts find the subjects and call the functions above. */
 struct str alert_subject(struct arena *a, const struct notice_alert *alert,

@@ -124,7 +124,10 @@ static bool has_shared_text(const struct notice *n)
 static struct str with_subject(struct arena *a, struct str text, const struct alert_subject *s,
                                enum subject_part part, struct str title)
 {
-    struct str shown = notice_full_title(a, title, first_runes(text, EXCERPT_RUNES));
+    struct buf prose CLEARED = BUF_EMPTY;
+
+    alert_prose_add(&prose, first_runes(text, EXCERPT_RUNES));
+    struct str shown = notice_full_title(a, title, buf_str(&prose));
     struct str subject = alert_subject_labeled(a, s, part, shown);
     bool has_period = str_ends(text, STR(".")) && !str_ends(text, STR(".."));
     struct buf b = BUF_EMPTY;

@@ -109,7 +109,7 @@ def test_the_view_of_the_link(tier):
 
 def test_the_cli(tier):
     assert f"{TITLE}: {SUBJECT}" in tier.on_terminal("list")
-    assert tier.world.tocsinctl(*tier.command("list", "--search=cart")).stdout.endswith("  PodCrashing (kube-state-metrics)\n")
+    assert tier.world.tocsinctl(*tier.command("list", "--search=cart")).stdout.endswith(f"  {TITLE}: {SUBJECT}\n")
     shown = tier.on_terminal("show", tier.incident)
     assert {f"Description: {DESCRIPTION}", f"Runbook: {RUNBOOK}", f"Graph: {GRAPH}"} <= set(shown.splitlines())
     assert re.search(f"Subject +{SUBJECT}", shown)
