@@ -153,7 +153,7 @@ const struct service services_incident[] = {
      .error_rules = {{400, "Message too long", SERVICE_TOO_LARGE}}},
 
     /* Twilio may count a character outside GSM-7 as more than one. The TwiML for a call is limited
-     * to 4,000 characters, and escaping can turn one character of speech into five. */
+     * to 4,000 characters, so the integration also limits the speech after escaping. */
     {.name = "twilio",
      .documents = {"https://www.twilio.com/docs/messaging/api/message-resource",
                    "https://www.twilio.com/docs/api/errors/21617",
@@ -162,7 +162,7 @@ const struct service services_incident[] = {
                    "https://www.twilio.com/docs/api/errors"},
      .texts = {{"text", 1600, SERVICE_UTF16},
                {"text before its last line", 1600 - 450, SERVICE_UTF16},
-               {"speech", 600, SERVICE_RUNES}},
+               {"speech", 1500, SERVICE_RUNES}},
      .error_rules = {{0, "21617", SERVICE_TOO_LARGE},
                      {0, "21658", SERVICE_TOO_LARGE},
                      {0, "32018", SERVICE_TOO_LARGE},

@@ -1,10 +1,12 @@
 /* The functions with which the default templates adapt tocsin's own messages to a service. */
+#include "common/base/text/search.h"
 #include "common/core/model/notice_topic.h"
 #include "common/core/template/brevity.h"
 #include "common/core/template/data.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/funcs.h"
 #include "common/core/template/text/markup.h"
+#include "common/core/template/text/sms_alphabet.h"
 
 #define DATA_REASON 3
 
@@ -72,6 +74,29 @@ static int fn_contains(struct tv_call *c)
     return 0;
 }
 
+/* Implements `__tocsin_replace OLD NEW TEXT`, which replaces the first occurrence. */
+static int fn_replace(struct tv_call *c)
+{
+    struct str old = c->args[0].s, text = c->args[2].s;
+    size_t at = str_find(text, old);
+
+    buf_add_str(&c->text, str_sub(text, 0, at));
+    if (at < text.n) {
+        buf_add_str(&c->text, c->args[1].s);
+        buf_add_str(&c->text, str_sub(text, at + old.n, text.n));
+    }
+    return exec_return_text(c);
+}
+
+/* Implements __tocsin_gsm, which simplifies a text if the result is in the GSM alphabet. */
+static int fn_gsm(struct tv_call *c)
+{
+    struct str plain = sms_simplify(c->args[0].s, c->arena);
+
+    buf_add_str(&c->text, sms_is_gsm(plain) ? plain : c->args[0].s);
+    return exec_return_text(c);
+}
+
 #define S PARAM_STRING
 
 const struct tv_func funcs_messages[] = {
@@ -80,6 +105,8 @@ const struct tv_func funcs_messages[] = {
     {"__tocsin_escape", {S, S}, 2, false, fn_markup},
     {"__tocsin_link", {S, S, S}, 3, false, fn_markup},
     {"__tocsin_contains", {S, S}, 2, false, fn_contains},
+    {"__tocsin_replace", {S, S, S}, 3, false, fn_replace},
+    {"__tocsin_gsm", {S}, 1, false, fn_gsm},
     {"__tocsin_fit", {S}, 1, false, fn_fit},
     {"__tocsin_fit_graph", {S}, 1, false, fn_extra, EXTRA_GRAPH},
     {"__tocsin_fit_description", {S}, 1, false, fn_extra, EXTRA_DESCRIPTION},

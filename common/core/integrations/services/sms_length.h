@@ -20,5 +20,5 @@ struct sms_text {
 };
 
 /* Until the text fits, this simplifies accents, punctuation and emoji, shortens the instruction,
- * drops it, and finally cuts the end. */
+ * drops it, transliterates Cyrillic that would be lost, and finally cuts the end. */
 struct sms_text sms_fit(struct str text, struct arena *a);

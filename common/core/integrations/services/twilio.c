@@ -4,6 +4,7 @@
  * https://www.twilio.com/docs/voice/api/call-resource */
 #include "common/core/integrations/services/twilio.h"
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/search.h"
 #include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/phone_number.h"
@@ -13,6 +14,8 @@
 #include <errno.h>
 
 #define TIMES_SPOKEN 2
+#define ESCAPED_SPEECH_MAX \
+    3000                      /* Leaves 1,000 bytes of the TwiML for the prompts and the markup. */
 #define LAST_LINE_MAX 400     /* Enough for a link with its access key. */
 #define SERVICE_SID_LENGTH 34 /* Length of a messaging service SID. */
 /* Seconds that a page or follow-up may wait in Twilio's queue. */
@@ -179,19 +182,31 @@ static void open_gather(struct buf *b, struct message *m, const struct twilio_co
     buf_add_str(b, STR("\">"));
 }
 
+/* The prompt also follows the first paragraph, so that no one has to wait for the details. */
+static struct str with_prompts(struct message *m, struct str speech)
+{
+    struct str prompt = message_text_all_alerts(m, STR(TEMPLATE_CALL("twilio.default.key")));
+    size_t at = str_find(speech, STR("\n\n"));
+    struct buf b = BUF_EMPTY;
+
+    buf_add_fmt(&b, STR_FMT " " STR_FMT, STR_ARG(str_sub(speech, 0, at)), STR_ARG(prompt));
+    if (at < speech.n)
+        buf_add_fmt(&b, STR_FMT " " STR_FMT, STR_ARG(str_sub(speech, at, speech.n)),
+                    STR_ARG(prompt));
+    return buf_take(&b, m->call->arena);
+}
+
 static void add_call(struct buf *form, struct message *m, const struct twilio_config *c)
 {
     const struct twiml_voice voice = {.language = c->language, .name = c->voice};
-    struct str speech = required_text(m, "speech", c->speech);
+    struct str speech = twiml_truncate(required_text(m, "speech", c->speech), ESCAPED_SPEECH_MAX);
     struct buf b CLEARED = BUF_EMPTY;
 
     /* Pause first to give the user time to put the phone to their ear. */
     buf_add_str(&b, STR("<Response><Pause length=\"1\"/>"));
     if (can_acknowledge(m, c)) {
         open_gather(&b, m, c);
-        speech = arena_fmt(
-            m->call->arena, STR_FMT " " STR_FMT, STR_ARG(speech),
-            STR_ARG(message_text_all_alerts(m, STR(TEMPLATE_CALL("twilio.default.key")))));
+        speech = with_prompts(m, str_trim(speech));
     }
     twiml_add_say(&b, &voice, TIMES_SPOKEN, speech);
     buf_add_str(&b, can_acknowledge(m, c) ? STR("</Gather></Response>") : STR("</Response>"));

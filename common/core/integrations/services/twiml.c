@@ -28,6 +28,20 @@ void twiml_add_text(struct buf *b, struct str text)
     }
 }
 
+struct str twiml_truncate(struct str text, size_t max)
+{
+    struct buf escaped CLEARED = BUF_EMPTY;
+    uint32_t rune;
+
+    for (size_t at = 0, length; at < text.n; at += length) {
+        length = utf8_decode(str_sub(text, at, text.n), &rune);
+        twiml_add_text(&escaped, str_sub(text, at, at + length));
+        if (escaped.n > max)
+            return str_sub(text, 0, at);
+    }
+    return text;
+}
+
 static void add_attribute(struct buf *b, const char *name, struct str value)
 {
     if (value.n == 0)

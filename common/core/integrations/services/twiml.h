@@ -11,5 +11,7 @@ struct twiml_voice {
 
 /* Appends `text`, escaped for use as element content or as a double-quoted attribute value. */
 void twiml_add_text(struct buf *b, struct str text);
+/* Returns the start of `text` that has at most `max` bytes after escaping. */
+struct str twiml_truncate(struct str text, size_t max);
 /* Appends a <Say> element that speaks `text` the given number of times. */
 void twiml_add_say(struct buf *b, const struct twiml_voice *v, unsigned times, struct str text);

@@ -130,7 +130,7 @@ static void a_text_fits_one_sms(void **state UNUSED)
         const char *character;
         size_t capacity;
         bool is_unicode;
-    } cases[] = {{"a", 160}, {"ü", 160}, {"[", 80}, {"€", 80}, {"ж", 70, true}, {"𠮷", 35, true}};
+    } cases[] = {{"a", 160}, {"ü", 160}, {"[", 80}, {"€", 80}, {"盘", 70, true}, {"𠮷", 35, true}};
     struct arena *a CLEARED_ARENA = arena_new(0);
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
@@ -189,9 +189,11 @@ static void accents_and_fixed_words_give_way_first(void **state UNUSED)
                  {SIXTY SIXTY TEN SMS_INSTRUCTION, SIXTY SIXTY TEN " Reply with the code."},
                  {SIXTY SIXTY TEN TEN SMS_INSTRUCTION, SIXTY SIXTY TEN TEN "(..)"},
                  {SIXTY "Сбой диска" SMS_INSTRUCTION, SIXTY "Сбой диска", true},
-                 {SIXTY "Сбой диска db1" SMS_INSTRUCTION, SIXTY "Сбой д(..)", true},
+                 {SIXTY "Сбой диска db1" SMS_INSTRUCTION, SIXTY "Sboy diska db1" SMS_INSTRUCTION},
+                 {"Сбой: " SIXTY TEN, "Сбой: " SIXTY "(..)", true},
+                 {SIXTY TEN " Щит ещё горячий", SIXTY TEN " Shchit eshchyo goryachiy"},
                  {"λ " SIXTY TEN SMS_INSTRUCTION, "? " SIXTY TEN SMS_INSTRUCTION},
-                 {SIXTY TEN " Сбой диска db1", SIXTY TEN " ? db1"}};
+                 {SIXTY TEN " 磁盘 故障 db1", SIXTY TEN " ? db1"}};
     struct arena *a CLEARED_ARENA = arena_new(0);
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {

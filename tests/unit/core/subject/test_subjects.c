@@ -204,7 +204,8 @@ static void messages_name_the_namespace_and_pods_instead_of_their_exporter(void 
         {CALL("twilio.default.text"),
          "Crash (shop)\nPod keeps crashing.\n2 alerts: web-1, web-2\n"
          "Severity: critical. Started 1 Jan 00:00 UTC. Step 1. Incident a1."},
-        {CALL("twilio.default.speech"), "On-call alert. Crash (shop). Pod keeps crashing.\n2 alerts: web-1, web-2."},
+        {CALL("twilio.default.speech"), "On-call alert. Crash. 2 alerts.\n\nThis affects shop.\n"
+                                        "Pod keeps crashing.\n2 alerts: web-1, web-2."},
         {CALL("sms.default.text"), "Crash (shop): web-1, web-2. Pod keeps crashing."},
         {CALL("sms.default.text"), "Resolved: Crash (shop): web-1, web-2. Pod keeps crashing.",
          NOTICE_RESOLVED},

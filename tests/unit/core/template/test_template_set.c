@@ -378,17 +378,17 @@ static void phones_report_an_unreachable_site_but_no_possible_duplicate(void **s
 #define GATEWAY "{{ template \"sms.default.text\" . }}"
 #define TITLE "storage, step 2: DiskFull at ams1"
 #define FACTS "\n" LINE " Step 2. Incident a844be45.\n" URL
-#define INTRO "On-call alert. " TITLE ". "
+#define INTRO "On-call alert. " TITLE "."
 #define REASON "This incident is unacknowledged."
     static const struct {
         const char *cause, *text, *want;
     } cases[] = {
-        {"", SPEECH, INTRO CPU ".\n" REASON},
-        {"ambiguous_send", SPEECH, INTRO CPU ".\n" REASON},
-        {"restart", SPEECH, INTRO CPU ".\n" REASON},
-        {"takeover", SPEECH, INTRO CPU ".\n" REASON},
-        {"dc_split", SPEECH, INTRO CPU ".\n" REASON},
-        {"site_silent", SPEECH, INTRO "The site is unreachable. " CPU ".\n" REASON},
+        {"", SPEECH, INTRO "\n\n" CPU ".\n" REASON},
+        {"ambiguous_send", SPEECH, INTRO "\n\n" CPU ".\n" REASON},
+        {"restart", SPEECH, INTRO "\n\n" CPU ".\n" REASON},
+        {"takeover", SPEECH, INTRO "\n\n" CPU ".\n" REASON},
+        {"dc_split", SPEECH, INTRO "\n\n" CPU ".\n" REASON},
+        {"site_silent", SPEECH, INTRO " The site is unreachable.\n\n" CPU ".\n" REASON},
         {"dc_split", TEXT, TITLE "\n" CPU "\n" REASON FACTS},
         {"site_silent", TEXT, TITLE "\n" CPU "\nThe site is unreachable. " REASON FACTS},
         {"dc_split", GATEWAY, TITLE ": <a>. " CPU ". " REASON},
