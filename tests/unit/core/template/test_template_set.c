@@ -683,6 +683,7 @@ static void html_email_lists_and_escapes_every_alert(void **state)
         {PAGE, "<title>storage: DiskFull at ams1</title>", "<a>"},
         {PAGE, "<a href=\"" URL "\"", "View in"},
         {PAGE, ">Cpu &lt;a&gt; warning</p>", NULL},
+        {PAGE, "word-break: break-word; color: #fff;", NULL}, /* The heading wraps on a phone. */
         {PAGE_RESOLVED, "Resolved: DiskFull at ams1</h1>", "#b3261e"},
     };
     struct template_set *set = template_set_load(NULL, 0, NULL);
