@@ -10,14 +10,14 @@ import { banner, button, dialog, sentence } from "../lib/ui.js";
 /**
  * Returns "" if the setting has no edit.
  * @param {Edit | undefined} edit
- * @param {{id: string, what: string, denied?: string | undefined, explain?: import("../lib/ui.js").Child[], reset: () => Promise<unknown>}} options
+ * @param {{id: string, what: string, denied?: string | undefined, explain: () => import("../lib/ui.js").Child[], reset: () => Promise<unknown>}} options
  *     `what` names the setting, and `explain` says what a reset changes.
  * @returns {HTMLElement | ""}
  */
 export function editedNote(edit, { id, what, denied, explain, reset }) {
   if (!edit) return "";
   const warning = edit.warning || (edit.file_changed ? "the value in the file has changed since this edit" : "");
-  const confirm = () => dialog(`Reset ${what}`, explain || [element("p", {}, "The value in the configuration files will apply again.")], { text: "Reset", run: reset });
+  const confirm = () => dialog(`Reset ${what}`, explain(), { text: "Reset", run: reset });
   return element("div", { class: "edited" },
     element("small", {}, "Changed by ", element("bdi", { title: edit.author }, displayName(edit.author)), ", ", when(edit.edited_at)),
     button("Reset", confirm, { denied, attributes: { id, "aria-label": `Reset ${what}`, "aria-haspopup": "dialog" } }),

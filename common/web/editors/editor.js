@@ -117,15 +117,12 @@ export function editButtons(editing, text, title, createForm) {
  */
 export function editNotes(editing, what) {
   if (!editing) return [];
-  const effect = element("div", { id: "effect", "aria-live": "polite" });
-  const note = editedNote(editing.edit, { id: "reset", what, denied: editing.denied.reset, reset: () => resetSetting(editing),
-    explain: [element("p", {}, "The value in the configuration files will apply again."), effect] });
-  if (!note) return [];
-  if (editing.denied.reset) return [note];
-  note.querySelector("#reset")?.addEventListener("click", async () => {
-    effect.replaceChildren();
-    const preview = callApi(`api/v1/editors/${editing.key}/preview`, { reset: true, version: editing.version });
-    effect.replaceChildren(...await preview.then(effectOf, e => [errorText(e)]));
-  });
-  return [note];
+  const explain = () => {
+    const effect = element("div", { id: "effect", "aria-live": "polite" });
+    callApi(`api/v1/editors/${editing.key}/preview`, { reset: true, version: editing.version })
+      .then(effectOf, e => [errorText(e)]).then(parts => effect.append(...parts));
+    return [element("p", {}, "The value in the configuration files will apply again."), effect];
+  };
+  const note = editedNote(editing.edit, { id: "reset", what, denied: editing.denied.reset, explain, reset: () => resetSetting(editing) });
+  return note ? [note] : [];
 }

@@ -235,6 +235,7 @@ export function reuseButton(old, next) {
 
 /**
  * Creates a button. If `denied` is set, the button stays focusable, and pressing it shows that reason instead.
+ * Don't add listeners to the result, because a refresh keeps the displayed button and replaces only `onPress`.
  * @param {string} text
  * @param {() => unknown} onPress
  * @param {{shape?: IconName, denied?: string | undefined, attributes?: Record<string, string>}} [options] The class "first" marks

@@ -52,7 +52,8 @@ function settingRow(p, s, { label, open, unset = "Not set", hint = "", locked })
       element("div", {}, element("small", {}, label, hint && ` · ${hint}`),
         element("div", { id: `value-${id}` }, s.value ? element("strong", {}, s.value) : s.value === undefined ? "Hidden" : unset)),
       button(verb, open, { denied: p.denied.save || locked, attributes: { id: `change-${id}`, "aria-label": `${verb} ${what}`, "aria-haspopup": "dialog" } })),
-    editedNote(s.edit, { id: `reset-${id}`, what, denied: p.denied.reset, explain: [element("p", {}, ...explain)], reset: () => resetSetting(s).then(expireNames) }));
+    editedNote(s.edit, { id: `reset-${id}`, what, denied: p.denied.reset, explain: () => [element("p", {}, ...explain)],
+      reset: () => resetSetting(s).then(expireNames) }));
 }
 
 /** @param {Profile} p */
@@ -74,7 +75,7 @@ function contactListPanel(p) {
 function rulesPanel(p) {
   const explain = [element("p", {}, `The rules in ${p.notify.file} will apply again:`), rulesSummary(p.file_rules)];
   return panel("Notification rules", [padded(rulesSummary(p.rules),
-    editedNote(p.notify.edit, { id: "reset-notify", what: "notification rules", denied: p.denied.reset, explain, reset: () => resetSetting(p.notify) }))],
+    editedNote(p.notify.edit, { id: "reset-notify", what: "notification rules", denied: p.denied.reset, explain: () => explain, reset: () => resetSetting(p.notify) }))],
   button("Change", () => openRules(p), { denied: p.denied.save, attributes: { id: "change-notify", "aria-label": "Change notification rules", "aria-haspopup": "dialog" } }));
 }
 

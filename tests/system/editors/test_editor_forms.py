@@ -98,6 +98,16 @@ def test_a_lead_changes_and_resets_a_rotation(w, screen, size):
     assert w.shifts(3) == ["bob", "carol", "alice"]
 
 
+def test_a_reset_has_a_current_preview_after_the_view_refreshes(w, screen):
+    w.save_edit(ROTATION, [weekly("alice", "bob", "dave")], who=USER)
+    screen.show(w, "schedules/storage")
+    screen.until("Changed by")
+    w.save_edit(ROTATION, [weekly("alice", "bob", "erin")])
+    screen.until("Changed by lead")
+    screen.tap("#reset")
+    assert "carol instead of erin" in screen.effect()
+
+
 @pytest.mark.parametrize("size", TESTED_SIZES)
 def test_a_lead_changes_a_policy(w, screen, size):
     screen.show(w, "teams/storage", size)
