@@ -109,9 +109,9 @@ static const struct cli_command commands[] = {{
     .text = "Shows who would be paged now and any warnings, and asks for confirmation.\n"
             "The team gets its own copy of the policy, which its subteams inherit. You\n"
             "must be an admin of the team.\n\n"
-            "RECIPIENT is a user's name, role=NAME, schedule=NAME, receiver=NAME or\n"
-            "team=parent. Removing a step's last recipient removes the step. For other\n"
-            "settings, pass a policy without a name with --file.\n\n"
+            "RECIPIENT is a user's name, role=NAME, schedule=NAME, receiver=NAME,\n"
+            "team=members or team=parent. Removing a step's last recipient removes the\n"
+            "step. For other settings, pass a policy without a name with --file.\n\n"
             "Example:\n"
             "  tocsinctl teams edit storage --step 2 --add role=lead --delay 10m",
     .sets = {CLI_SET(options), CLI_SET(editor_options), CLI_SET(cli_http_options)},

@@ -161,6 +161,8 @@ static struct str describe_target(struct builder *b, const struct team *t,
 
     if (to->kind == TARGET_PARENT)
         return STR("the parent team");
+    if (to->kind == TARGET_MEMBERS)
+        return STR("the team's members");
     if (to->kind == TARGET_ROLE)
         holder = *team_role(t, to->role);
     if (holder.receiver != NULL)

@@ -16,11 +16,12 @@ const UNITS = { s: "seconds", m: "minutes", h: "hours", d: "days" };
  * @param {Record<string, string | null>} target
  * @param {Team} t
  */
-function targetText({ role, schedule, user, receiver }, t) {
+function targetText({ role, schedule, user, receiver, team }, t) {
   const holder = t.roles.find(r => r.role === role);
   if (role) return `Role ${role} (${holder?.schedule ?? holder?.receiver ?? holder?.users?.join(", ")})`;
   if (schedule) return `Schedule ${schedule}`;
   if (user) return userText(String(user));
+  if (team === "members") return "All team members";
   return receiver ? `Receiver ${receiver}` : `Parent team (${t.parent})`;
 }
 
@@ -36,7 +37,7 @@ function recipientFields(step, id, t, choices, on) {
   /** @type {(kind: string, names: string[]) => [string, string][]} */
   const options = (kind, names) => names.filter(name => !targets.some(target => target[kind] === name))
     .map(name => [`${kind}=${name}`, targetText({ [kind]: name }, t)]);
-  const groups = { Roles: options("role", choices.roles), Teams: options("team", t.parent ? ["parent"] : []), Schedules: options("schedule", choices.schedules),
+  const groups = { Roles: options("role", choices.roles), Teams: options("team", t.parent ? ["members", "parent"] : ["members"]), Schedules: options("schedule", choices.schedules),
     People: options("user", choices.users), Receivers: options("receiver", choices.receivers) };
   /** @param {string} choice */
   const add = choice => {

@@ -5,6 +5,7 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/rotation.h"
 #include "global/core/config/schedule.h"
+#include "global/core/config/team_members.h"
 
 #define GAPS_SHOWN 3 /* Maximum number of gaps listed per team. */
 #define YEAR_MS (366 * MS_PER_DAY)
@@ -189,9 +190,22 @@ static void check_team(const struct global_config *c, const struct team *t,
     reach_clear(&r);
 }
 
+static void check_members(const struct global_config *c, const struct team *t,
+                          struct error_list *ret)
+{
+    for (size_t i = 0; i < t->policy->steps_n && !t->inherits_policy; i++) {
+        if (step_pages_members(&t->policy->steps[i]) && team_paged_members(c, t).n == 0)
+            error_list_add(ret, t->line,
+                           "team \"" STR_FMT "\": step %zu pages the team's members, but no user "
+                                             "is a member; add users to \"members\"",
+                           STR_ARG(t->name), i + 1);
+    }
+}
+
 /* Reports a policy whose last step cannot wake anyone. Each policy is checked only once, for the
  * first team that uses it. */
-static void check_last_step(const struct team *t, bool *checked, struct error_list *ret)
+static void check_last_step(const struct global_config *c, const struct team *t, bool *checked,
+                            struct error_list *ret)
 {
     const struct policy *p = t->policy;
     struct reach r = {.always = false};
@@ -200,6 +214,13 @@ static void check_last_step(const struct team *t, bool *checked, struct error_li
         return;
     checked[p->index] = true;
     reach_add_step(&r, t, &p->steps[p->steps_n - 1]);
+    if (step_pages_members(&p->steps[p->steps_n - 1])) {
+        struct paged_members members = team_paged_members(c, t);
+
+        r.wakes |= members.n == 0; /* check_members reports this. */
+        for (size_t i = 0; i < members.n; i++)
+            r.wakes |= person_wakes(members.v[i]);
+    }
     if (!r.wakes)
         error_list_add(ret, p->steps[p->steps_n - 1].line,
                        "the last step of escalation policy \"" STR_FMT
@@ -267,7 +288,8 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
         if (t.file != t.declared_in)
             t.line = 1; /* The team's line belongs to the file above. */
         check_team(c, &t, gaps, zones, own);
-        check_last_step(&t, checked, warnings_for(c, NULL, t.policy, ret));
+        check_members(c, &t, own);
+        check_last_step(c, &t, checked, warnings_for(c, NULL, t.policy, ret));
         check_support_hours(&t, from_wall_ms, zones, own);
     }
     for (size_t i = 0; i < c->schedules_n; i++)

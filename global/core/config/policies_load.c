@@ -12,12 +12,13 @@ static void parse_receiver(struct config_loader *l, const struct yaml_node *n, v
 
 static void parse_team(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
+    struct str word = config_str(l, n, "team");
     struct policy_target *t = ret;
 
-    t->kind = TARGET_PARENT;
-    if (!str_eq(config_str(l, n, "team"), STR("parent")))
+    t->kind = str_eq_c(word, "members") ? TARGET_MEMBERS : TARGET_PARENT;
+    if (t->kind == TARGET_PARENT && !str_eq_c(word, "parent"))
         config_error(l, n->line,
-                     "the only valid value for \"team\" in a step is \"parent\"; to page a "
+                     "\"team\" in a step must be \"members\" or \"parent\"; to page a "
                      "specific team's responders, use a user, schedule or receiver");
 }
 
@@ -43,7 +44,7 @@ static int check_target(void *config, struct arena *a UNUSED, struct err *err)
     const struct policy_target *t = config;
 
     if ((t->role.n > 0) + (t->receiver != NULL) + (t->person != NULL) + (t->schedule != NULL) +
-            (t->kind == TARGET_PARENT) !=
+            (t->kind == TARGET_PARENT || t->kind == TARGET_MEMBERS) !=
         1)
         return err_set(err, -EINVAL,
                        "each item in \"notify\" must set exactly one of role, receiver, user, "
@@ -58,10 +59,12 @@ static const struct config_field target_fields[] = {
         "incident, and then in its parent teams."),
     KEY_WHOLE(receiver, CUSTOM, "Receiver to page, regardless of which team owns the incident.",
               .type = "receiver name", .parse = parse_receiver),
-    KEY_WHOLE(team, CUSTOM,
-              "Set to `parent` to page the recipients of the first step of the parent team's "
-              "policy. Not allowed in the root team's policy.",
-              .words = {"parent"}, .parse = parse_team),
+    KEY_WHOLE(
+        team, CUSTOM,
+        "With `members`, pages the first 50 users in the `members` of the incident's team, or "
+        "of its nearest parent team that has any. With `parent`, pages the recipients of "
+        "the first step of the parent team's policy. The root team cannot use `parent`.",
+        .words = {"members", "parent"}, .parse = parse_team),
     KEY_WHOLE(user, CUSTOM, "User to page, according to that user's notification rules.",
               .type = "user name", .parse = parse_user),
     KEY_WHOLE(schedule, CUSTOM, "Schedule whose current on-call engineer is paged.",

@@ -14,7 +14,7 @@ bool receiver_wakes(const struct receiver *r)
     return false;
 }
 
-static bool person_wakes(const struct person *p)
+bool person_wakes(const struct person *p)
 {
     for (size_t i = 0; i < p->rules_n; i++) {
         if (!p->rules[i].low_urgency && receiver_wakes(p->rules[i].receiver))
@@ -57,6 +57,8 @@ static void add_step(struct reach *r, const struct team *t, const struct policy_
         const struct policy_target *to = &step->targets[i];
         const struct team_role *role = to->kind == TARGET_ROLE ? team_role(t, to->role) : NULL;
 
+        if (to->kind == TARGET_MEMBERS)
+            continue;
         if (role != NULL)
             add_holder(r, role->receiver, role->person, role->schedule);
         else if (to->kind != TARGET_PARENT)

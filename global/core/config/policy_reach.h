@@ -7,6 +7,7 @@
 /* Returns whether the receiver can wake a person. Email, chat and Jira cannot. A webhook is assumed
  * to be able to, because its effect is unknown. */
 bool receiver_wakes(const struct receiver *r);
+bool person_wakes(const struct person *p);
 
 struct gap { /* A period in which no one is on call. */
     int64_t from_ms, until_ms;
@@ -19,7 +20,8 @@ struct gaps { /* Sorted by time. The gaps do not overlap. */
 };
 
 /* The people that a set of steps can reach. If `always` is set, a person is reachable at any time.
- * Otherwise it depends on who is on call in `schedules`. Initialize the struct to zero. */
+ * Otherwise it depends on who is on call in `schedules`. The target {team: members} does not count.
+ * Initialize the struct to zero. */
 struct reach {
     bool always;
     bool wakes; /* At least one target has a receiver for which receiver_wakes is true. */

@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_output.h"
 #include "global/core/config/local_time.h"
+#include "global/core/config/team_members.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/contact_validation.h"
@@ -119,6 +120,14 @@ static void add_target(struct target_writer *t, const struct team *team, const s
     json_close_object(t->w);
 }
 
+static void add_members(struct target_writer *t, const struct team *team)
+{
+    struct paged_members members = team_paged_members(t->config, team);
+
+    for (size_t i = 0; i < members.n; i++)
+        add_target(t, members.team, &(struct team_role){.role = STR_EMPTY, .person = members.v[i]});
+}
+
 /* Adds the step's targets except for the parent team. Returns whether it pages the parent team. */
 static bool add_own_targets(struct target_writer *t, const struct team *team,
                             const struct policy_step *step)
@@ -131,6 +140,8 @@ static bool add_own_targets(struct target_writer *t, const struct team *team,
 
         if (to->kind == TARGET_PARENT)
             pages_parent = true;
+        else if (to->kind == TARGET_MEMBERS)
+            add_members(t, team);
         else if (role != NULL)
             add_target(t, team, role);
         else if (to->kind != TARGET_ROLE)

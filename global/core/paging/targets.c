@@ -7,6 +7,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/config/team_members.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
@@ -107,6 +108,14 @@ static void add_recipient(const struct global *g, const struct receiver *receive
         add_person(person, STR_EMPTY, ret);
 }
 
+static void add_members(const struct global *g, const struct team *team, struct contacts *ret)
+{
+    struct paged_members members = team_paged_members(node_config(g), team);
+
+    for (size_t i = 0; i < members.n; i++)
+        add_person(members.v[i], STR_EMPTY, ret);
+}
+
 static void add_step_targets(const struct global *g, const struct team *team,
                              const struct policy_step *step, int depth, struct contacts *ret)
 {
@@ -121,6 +130,8 @@ static void add_step_targets(const struct global *g, const struct team *team,
         if (t->kind == TARGET_PARENT && depth < TEAM_DEPTH_MAX && team->parent != NULL)
             add_step_targets(g, team->parent, policy_first_recipients(team->parent->policy),
                              depth + 1, ret);
+        else if (t->kind == TARGET_MEMBERS)
+            add_members(g, team, ret);
         else if (role != NULL)
             add_recipient(g, role->receiver, role->person, role->schedule, ret);
         else

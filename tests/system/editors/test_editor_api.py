@@ -159,6 +159,14 @@ def test_the_preview_warns_of_a_swap_whose_shifts_move(w):
     assert len(warnings) == 1 and "Check the swap" in warnings[0] and "moves from alice to erin" in warnings[0]
 
 
+def test_a_step_pages_the_members_of_the_team_or_of_its_parent(w):
+    members = sorted(w.config["teams"][1]["members"])
+    [step] = w.preview(POLICY, policy({"team": "members"}))["policy"]["steps"]
+    assert sorted(user for target in step["targets"] for user in target["users"]) == members
+    w.save_edit(POLICY, policy({"team": "members"}))
+    assert w.next_pages("storage", len(members)) == w.next_pages("disks", len(members)) == members
+
+
 def test_the_preview_warns_if_someone_becomes_their_own_backup(w):
     w.save_edit(POLICY, policy({"schedule": "storage"}, {"role": "backup"}))
     w.save_edit("schedule/shared/layers", [weekly("bob", "carol", "alice")])

@@ -276,7 +276,7 @@ static void errors_include_line_numbers(void **state)
          "team\n"
          "9: delay must be in the range 1s to 1w\n"
          "10: undefined receiver \"q\"\n"
-         "10: the only valid value for \"team\" in a step is \"parent\"; to page a specific team's "
+         "10: \"team\" in a step must be \"members\" or \"parent\"; to page a specific team's "
          "responders, use a user, schedule or receiver\n"
          "10: undefined user \"u\"\n"},
         {REST TEAMS "rules:\n- {name: default, by: []}\n- {name: a, by: [severity, x, x, '']}\n"

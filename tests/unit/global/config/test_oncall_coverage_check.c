@@ -100,6 +100,20 @@ static void a_gap_in_coverage_is_reported(void **state)
     assert_lacks(text, "17: ");
 }
 
+static void the_members_of_a_team_must_be_users_and_cover_no_gap(void **state UNUSED)
+{
+    static const char policy[] =
+        "- {name: p, steps: [{notify: [{role: primary}]}, {notify: [{team: members}]}]}\n";
+
+#define TEAM(member, schedule) \
+    "- {name: root, escalation_policy: p, members: [" member "], roles: {primary: " schedule "}}" \
+                                                                                             "\n"
+    assert_string_equal(coverage_warnings(policy, TEAM("ann", "all")), "");
+    assert_contains(coverage_warnings(policy, TEAM("ann", "day")), "has no one on call");
+    assert_contains(coverage_warnings(policy, TEAM("joe", "all")), "unlikely to wake anyone");
+    assert_contains(coverage_warnings(policy, TEAM("robot", "all")), "no user is a member");
+}
+
 #define OFFICE(name, gaps) \
     "- {name: " name ", time_zone: UTC, intended_gaps: " gaps ", layers: [{users: [ann], " \
     "time_intervals: [{times: [{start_time: '09:00', end_time: '17:00'}]}]}]}\n"
@@ -281,6 +295,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_gap_in_coverage_is_reported),
+        cmocka_unit_test(the_members_of_a_team_must_be_users_and_cover_no_gap),
         cmocka_unit_test(an_intended_gap_is_reported_only_for_the_root_team),
         cmocka_unit_test(layers_that_leave_room_for_others_are_not_reported),
         cmocka_unit_test(a_nonexistent_or_distant_start_time_is_reported),
