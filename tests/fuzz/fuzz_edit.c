@@ -31,8 +31,8 @@ static struct global_config *files(void)
 
 static void apply(const struct edit *e, struct arena *a)
 {
-    struct global_config *c =
-        config_with_edits(files(), (struct edit_list){&e, 1}, &(struct template_zones){0});
+    struct global_config *c = config_with_edits(files(), (struct edit_list){&e, 1}, e->wall_ms,
+                                                &(struct template_zones){0});
 
     assert(c->users[0].rules_n > 0 && c->schedules[0].layers_n > 0);
     assert(global_config_find_team(c, STR("db"))->policy->steps_n > 0);

@@ -68,7 +68,7 @@ int live_apply_edits(const struct cli_http *h, struct comparison *c, struct err 
     for (enum side side = 0; side < SIDES; side++) {
         struct global_config *files = c->configs[side];
 
-        c->configs[side] = config_with_edits(files, edits, &c->zones);
+        c->configs[side] = config_with_edits(files, edits, c->from_wall_ms, &c->zones);
         global_config_unref(files);
     }
     plan_report_checked(c->report, PART_EDITS);

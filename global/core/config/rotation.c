@@ -254,11 +254,15 @@ struct people_set rotation_at(const struct schedule_layer *l, struct str zone, i
     return people_of_turn(l, turn);
 }
 
-static bool lineup_has(const struct lineup *lineup, struct str user)
+/* Returns whether the lineup gives the user an entry with a number from `first` to before `end`. */
+static bool lineup_has(const struct lineup *lineup, struct str user, int64_t first, int64_t end)
 {
-    for (size_t i = 0; i < lineup->n; i++) {
-        for (size_t k = 0; k < lineup->entries[i].n; k++) {
-            if (str_eq(lineup->entries[i].people[k]->user.name, user))
+    first = max_i64(first, lineup->first);
+    for (int64_t number = first; number < min_i64(end, first + (int64_t)lineup->n); number++) {
+        const struct layer_entry *entry = lineup_entry(lineup, number);
+
+        for (size_t k = 0; entry != NULL && k < entry->n; k++) {
+            if (str_eq(entry->people[k]->user.name, user))
                 return true;
         }
     }
@@ -273,10 +277,42 @@ bool rotation_has_member(const struct schedule_layer *l, struct str zone, struct
     if (end_of(l, zone, zones) <= wall_ms)
         return false;
     for (size_t i = lineup_index(l, entry_number(l, turn)); i < l->lineups_n; i++) {
-        if (lineup_has(&l->lineups[i], user))
+        if (lineup_has(&l->lineups[i], user, 0, INT64_MAX))
             return true;
     }
     return false;
+}
+
+bool rotation_has_turn_left(const struct schedule_layer *l, struct str zone, struct str user,
+                            int64_t wall_ms, struct interval_zones zones)
+{
+    int64_t until = INT64_MAX, first = entry_number(l, turn_at(l, zone, wall_ms, zones, &until));
+    int64_t end = l->end_local_ms != 0 ? taken_at(l, l->end_local_ms) : INT64_MAX;
+
+    if (end_of(l, zone, zones) <= wall_ms)
+        return false;
+    for (size_t i = 0; i < l->lineups_n; i++) {
+        int64_t next = i + 1 < l->lineups_n ? l->lineups[i + 1].first : INT64_MAX;
+
+        if (lineup_has(&l->lineups[i], user, first, min_i64(next, end)))
+            return true;
+    }
+    return false;
+}
+
+const struct person *rotation_missing_user(const struct schedule *s, int64_t wall_ms,
+                                           struct interval_zones zones)
+{
+    for (const struct schedule_layer *l = s->layers; l < s->layers + s->layers_n; l++) {
+        for (size_t i = 0; i < l->people_n; i++) {
+            const struct person *p = l->people[i];
+
+            if (p->is_missing &&
+                rotation_has_turn_left(l, s->time_zone, p->user.name, wall_ms, zones))
+                return p;
+        }
+    }
+    return NULL;
 }
 
 bool rotation_is_continuous(const struct schedule_layer *l)

@@ -28,6 +28,13 @@ struct people_set rotation_at(const struct schedule_layer *l, struct str zone, i
 /* Returns whether the user is in the rotation at `wall_ms` or will join it later. */
 bool rotation_has_member(const struct schedule_layer *l, struct str zone, struct str user,
                          int64_t wall_ms, struct interval_zones zones);
+/* Returns whether the user has the current turn, or a later one that begins before the layer ends.
+ */
+bool rotation_has_turn_left(const struct schedule_layer *l, struct str zone, struct str user,
+                            int64_t wall_ms, struct interval_zones zones);
+/* Returns an undefined user who has a turn left in any layer, or NULL. */
+const struct person *rotation_missing_user(const struct schedule *s, int64_t wall_ms,
+                                           struct interval_zones zones);
 /* Returns whether the layer has someone on call at all times after its start. */
 bool rotation_is_continuous(const struct schedule_layer *l);
 

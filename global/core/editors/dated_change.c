@@ -4,6 +4,7 @@
 #include "global/core/config/local_time.h"
 #include "global/core/config/rotation.h"
 #include "global/core/editors/keep_shift.h"
+#include "global/core/overlay/departures.h"
 #include "global/core/overlay/layer_versions.h"
 #include "global/core/overlay/substitution.h"
 
@@ -217,11 +218,13 @@ static void set_time(struct yaml_node *map, const char *key, int64_t local_ms, s
     set_key(map, key, node_new(YAML_SCALAR, local_time_format(local_ms, a), a), a);
 }
 
-/* Writes `users`, beginning with the entry `first`. An edit cannot name deleted users, so they are
- * left out, and their shifts stay empty. Returns the number of names. */
-static size_t set_users(struct yaml_node *written, const struct schedule_layer *l, size_t first,
-                        struct arena *a)
+/* Writes `users`, beginning with the entry `first`, and returns the number of defined users. A new
+ * version omits deleted users. In an old version, no shift may move, so it keeps the names of those
+ * who have no shift left, and the shifts of the others stay empty. */
+static size_t set_users(const struct dated_change *c, struct yaml_node *written,
+                        const struct schedule_layer *l, size_t first, bool is_old)
 {
+    struct arena *a = c->arena;
     struct yaml_node *users = list_new(l->entries_n, a);
     size_t total = 0;
 
@@ -230,11 +233,18 @@ static size_t set_users(struct yaml_node *written, const struct schedule_layer *
         struct yaml_node *names = list_new(e->n, a);
 
         for (size_t k = 0; k < e->n; k++) {
-            if (!e->people[k]->is_missing)
-                names->items[names->n++] = node_new(YAML_SCALAR, e->people[k]->user.name, a);
+            struct str name = e->people[k]->user.name;
+
+            if (!e->people[k]->is_missing ||
+                (is_old &&
+                 !rotation_has_turn_left(l, c->old->time_zone, name, c->now_wall_ms, c->zones)))
+                names->items[names->n++] = node_new(YAML_SCALAR, name, a);
+            else if (!is_old)
+                departures_remove_dates(written, name, a);
+            total += !e->people[k]->is_missing;
         }
-        users->items[users->n++] = names->n == 1 ? names->items[0] : names;
-        total += names->n;
+        if (is_old || names->n > 0 || e->n == 0)
+            users->items[users->n++] = names->n == 1 ? names->items[0] : names;
     }
     set_key(written, "users", users, a);
     return total;
@@ -266,7 +276,7 @@ static void append_old_versions(struct builder *b, size_t origin)
         written = append(b, b->old_written->items[i], l);
         if (is_cut)
             set_time(written, "end", end_ms, c->arena);
-        if (set_users(written, l, 0, c->arena) == 0)
+        if (set_users(c, written, l, 0, true) == 0)
             b->result.written->n--;
     }
 }
@@ -299,7 +309,7 @@ static void append_new_version(struct builder *b, size_t layer)
     note_change(b, start_ms);
     written = append(b, c->written->items[layer], l);
     if (c->effective != EFFECTIVE_NOW)
-        (void)set_users(written, l, first_entry(b, layer), c->arena);
+        (void)set_users(c, written, l, first_entry(b, layer), false);
     else if (inherits_start(b, layer) && l->start_local_ms > start_ms)
         start_ms = rotation_start_before(l, start_ms);
     else

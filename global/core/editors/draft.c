@@ -250,7 +250,8 @@ static void warn_of_file_leaves(struct drafting *d)
         for (size_t k = 0; k < leaves->n; k++) {
             const char *name = arena_str(d->arena, leaves->v[k].person->user.name).p;
 
-            if (yaml_find(yaml_find(d->change.written->items[i], "leaves"), name) == NULL)
+            if (!leaves->v[k].person->is_missing &&
+                yaml_find(yaml_find(d->change.written->items[i], "leaves"), name) == NULL)
                 *ARENA_PUSH(d->arena, &d->draft.warnings) = arena_fmt(
                     d->arena, "%s leaves the rotation on %s, because the file sets that date.",
                     name, local_time_format(leaves->v[k].local_ms, d->arena).p);

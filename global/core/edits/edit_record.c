@@ -15,6 +15,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct edit_record, "author", edit.author),
     JSON_FIELD(struct edit_record, "wall_ms", edit.wall_ms),
     JSON_FIELD_HEX(struct edit_record, "file_hash", edit.file_hash),
+    JSON_FIELD(struct edit_record, "file_layers", edit.file_layers, .optional = true),
     JSON_FIELD(struct edit_record, "subject", subject, .optional = true),
 };
 
@@ -22,10 +23,11 @@ bool edit_record_parse(struct str text, struct arena *a, struct edit_record *ret
 {
     const struct json_view *o;
 
-    *ret = (struct edit_record){.key = STR_EMPTY,
-                                .ancestors = STR_EMPTY,
-                                .edit = {.value = STR_EMPTY, .author = STR_EMPTY},
-                                .subject = STR_EMPTY};
+    *ret = (struct edit_record){
+        .key = STR_EMPTY,
+        .ancestors = STR_EMPTY,
+        .edit = {.value = STR_EMPTY, .author = STR_EMPTY, .file_layers = STR_EMPTY},
+        .subject = STR_EMPTY};
     if (json_view_parse_object(text, a, &o, NULL) < 0 || JSON_GET_FIELDS(o, fields, ret, NULL) < 0)
         return false;
     if (ret->edit.wall_ms < 0 || ret->edit.wall_ms > WALL_MS_MAX)

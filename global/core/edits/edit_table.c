@@ -197,7 +197,8 @@ struct global_config *edit_table_apply(struct global *g, struct global_config *c
         if (e->record.is_setting)
             v[n++] = &e->record.edit;
     }
-    return config_with_edits(c, (struct edit_list){v, n}, &node_context(g)->zones);
+    return config_with_edits(c, (struct edit_list){v, n}, node_now(g).wall_ms,
+                             &node_context(g)->zones);
 }
 
 void edit_table_metrics(const struct global *g, struct metrics *m)

@@ -167,17 +167,16 @@ void edit_commit(struct global *g, const struct edit_change *change,
 {
     struct global_config *before = node_config(g); /* It stays valid until the step ends. */
     struct arena *a = out_arena(out);
-    struct edit_record r = {
-        .key = edit_key_text(change->key, a),
-        .id = xxh64(node_context(g)->boot, strlen(node_context(g)->boot),
-                    str_hash(str_from(node_name(g))) + edit_table_sequence(g)),
-        .edit = {.key = change->key,
-                 .value = change->value,
-                 .author = change->who.user,
-                 .wall_ms = node_now(g).wall_ms,
-                 .file_hash = config_setting_hash(config_of_files(before), change->key, a)}};
+    struct edit_record r = {.key = edit_key_text(change->key, a),
+                            .id = xxh64(node_context(g)->boot, strlen(node_context(g)->boot),
+                                        str_hash(str_from(node_name(g))) + edit_table_sequence(g)),
+                            .edit = {.key = change->key,
+                                     .value = change->value,
+                                     .author = change->who.user,
+                                     .wall_ms = node_now(g).wall_ms}};
     const struct stored_edit *previous = edit_table_find(g, r.key);
 
+    edit_remember_file(&r.edit, before, a);
     if (is_reusable(g, change, candidate))
         edit_table_set_prepared(g, candidate);
     edit_record_follow(&r, previous != NULL ? &previous->record : NULL, a);

@@ -1,42 +1,55 @@
 #include "global/core/health/missing_users.h"
 
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
+#include "global/core/config/rotation.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
 
-static const struct person *missing_in(const struct person *p, const struct schedule *s)
+/* A name in a schedule counts only if it has a shift at or after this time. */
+struct since {
+    int64_t wall_ms;
+    struct interval_zones zones;
+};
+
+static const struct person *missing_in(const struct person *p, const struct schedule *s,
+                                       struct since since)
 {
-    for (size_t i = 0; s != NULL && i < s->layers_n; i++) {
-        for (size_t k = 0; k < s->layers[i].people_n; k++) {
-            if (s->layers[i].people[k]->is_missing)
-                return s->layers[i].people[k];
-        }
-    }
+    if (s != NULL)
+        return rotation_missing_user(s, since.wall_ms, since.zones);
     return p != NULL && p->is_missing ? p : NULL;
 }
 
+static const struct person *missing_in_policy(const struct policy *policy, struct since since)
+{
+    const struct person *p = NULL;
+
+    for (size_t i = 0; i < policy->steps_n; i++) {
+        const struct policy_step *step = &policy->steps[i];
+
+        for (size_t k = 0; k < step->targets_n && p == NULL; k++)
+            p = missing_in(step->targets[k].person, step->targets[k].schedule, since);
+    }
+    return p;
+}
+
 /* An inherited role or policy counts only for the team that sets it. */
-static const struct person *missing_recipient(const struct team *t)
+static const struct person *missing_recipient(const struct team *t, struct since since)
 {
     bool has_own_policy = t->parent == NULL || t->policy != t->parent->policy;
     const struct person *p = NULL;
 
     for (size_t i = 0; i < t->roles_n && p == NULL; i++)
-        p = missing_in(t->roles[i].person, t->roles[i].schedule);
-    for (size_t i = 0; has_own_policy && i < t->policy->steps_n; i++) {
-        const struct policy_step *step = &t->policy->steps[i];
-
-        for (size_t k = 0; k < step->targets_n && p == NULL; k++)
-            p = missing_in(step->targets[k].person, step->targets[k].schedule);
-    }
-    return p;
+        p = missing_in(t->roles[i].person, t->roles[i].schedule, since);
+    return p == NULL && has_own_policy ? missing_in_policy(t->policy, since) : p;
 }
 
 /* A file's top team also answers for the schedules and policies that none of its teams uses. */
-static const struct person *missing_user_of(const struct global_config *c, const struct team *t)
+static const struct person *missing_user_of(const struct global_config *c, const struct team *t,
+                                            struct since since)
 {
     const struct global_config *part;
     const struct person *p;
@@ -44,14 +57,18 @@ static const struct person *missing_user_of(const struct global_config *c, const
     if (t == NULL)
         return NULL;
     part = t->file != NULL ? t->file->part : c;
-    p = missing_recipient(t);
+    p = missing_recipient(t, since);
     if (p != NULL || part == NULL || part->root != t || part->missing_users == NULL)
         return p;
     for (size_t i = 0; i < part->teams_n; i++) {
-        if (missing_recipient(&part->teams[i]) != NULL)
+        if (missing_recipient(&part->teams[i], since) != NULL)
             return NULL;
     }
-    return part->missing_users;
+    for (size_t i = 0; i < part->schedules_n && p == NULL; i++)
+        p = missing_in(NULL, &part->schedules[i], since);
+    for (size_t i = 0; i < part->policies_n && p == NULL; i++)
+        p = missing_in_policy(&part->policies[i], since);
+    return p;
 }
 
 /* Opens or updates the team's incident, or resolves it if `p` is NULL. */
@@ -84,6 +101,8 @@ static void update(struct global *g, struct str team, const struct person *p, st
 void missing_users_on_config(struct global *g, const struct global_config *old, struct out *out)
 {
     const struct global_config *c = node_config(g);
+    const struct since now = {node_now(g).wall_ms, zones_of_templates(&node_context(g)->zones)};
+    const struct since ever = {0, now.zones};
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         struct str team;
@@ -91,12 +110,12 @@ void missing_users_on_config(struct global *g, const struct global_config *old, 
         if (i->system == NULL || i->system->resolved || strcmp(i->rule_name, "user-missing") != 0)
             continue;
         team = labels_get(i->system->labels, STR("team"));
-        if (missing_user_of(c, global_config_find_team(c, team)) == NULL &&
-            (old == NULL || missing_user_of(old, global_config_find_team(old, team)) != NULL))
+        if (missing_user_of(c, global_config_find_team(c, team), now) == NULL &&
+            (old == NULL || missing_user_of(old, global_config_find_team(old, team), ever) != NULL))
             update(g, team, NULL, out);
     }
     for (size_t n = 0; n < c->teams_n; n++) {
-        const struct person *p = missing_user_of(c, &c->teams[n]);
+        const struct person *p = missing_user_of(c, &c->teams[n], now);
 
         if (p != NULL)
             update(g, c->teams[n].name, p, out);

@@ -21,7 +21,8 @@ struct edit {
     struct str value; /* JSON with the structure that the files use, or "" for a reset. */
     struct str author;
     int64_t wall_ms;
-    uint64_t file_hash; /* The edit_hash of the file's value when the edit was saved. */
+    uint64_t file_hash;     /* The edit_hash of the file's value when the edit was saved. */
+    struct str file_layers; /* For a schedule, that value as JSON. Empty if it is unknown. */
     /* The API has withheld the value, which has this edit_hash. */
     bool is_hidden;
     uint64_t hidden_hash;

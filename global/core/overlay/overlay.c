@@ -1,6 +1,8 @@
 #include "global/core/overlay/overlay.h"
 
+#include "global/core/config/local_time.h"
 #include "global/core/config/written_value.h"
+#include "global/core/overlay/departures.h"
 #include "global/core/overlay/layer_versions.h"
 #include "global/core/overlay/snapshot_copy.h"
 #include "global/core/overlay/substitution.h"
@@ -76,9 +78,19 @@ uint64_t config_setting_hash(const struct global_config *c, struct edit_key key,
     return edit_hash(key, config_setting_value(c, key, a));
 }
 
+void edit_remember_file(struct edit *e, const struct global_config *c, struct arena *a)
+{
+    struct str value = config_setting_value(config_of_files(c), e->key, a);
+    bool fits = e->value.n + value.n <= EDIT_VALUE_BYTES_MAX;
+
+    e->file_hash = edit_hash(e->key, value);
+    e->file_layers = e->key.kind == EDIT_SCHEDULE && e->value.n > 0 && fits ? value : STR_EMPTY;
+}
+
 /* ---- applying edits ---- */
 
-static bool has_file_changed(const struct global_config *c, const struct edit *e, struct arena *a)
+static bool has_file_changed(const struct global_config *c, const struct edit *e, int64_t wall_ms,
+                             struct interval_zones zones, struct arena *a)
 {
     uint64_t in_file = config_setting_hash(c->unedited, e->key, a);
 
@@ -89,10 +101,12 @@ static bool has_file_changed(const struct global_config *c, const struct edit *e
         layers_remain_in(global_config_find_schedule(c, e->key.name),
                          global_config_find_schedule(c->unedited, e->key.name), a))
         return false;
+    if (e->key.kind == EDIT_SCHEDULE && departures_explain_file(c, e, wall_ms, zones, a))
+        return false;
     return in_file != (e->is_hidden ? e->hidden_hash : config_setting_hash(c, e->key, a));
 }
 
-static void apply(struct global_config *c, struct applied_edit *e,
+static void apply(struct global_config *c, struct applied_edit *e, int64_t wall_ms,
                   const struct template_zones *zones, struct arena *scratch)
 {
     const struct edit_key key = e->edit.key;
@@ -103,8 +117,9 @@ static void apply(struct global_config *c, struct applied_edit *e,
     } else if (!config_has_object(c, key.kind, key.name)) {
         e->problem = arena_fmt(c->arena, "the %s is not defined", edit_kind_name(key.kind));
     } else {
-        substitute(c, e, zones, scratch);
-        e->file_changed = has_file_changed(c, &e->edit, scratch);
+        substitute(c, e, wall_ms, zones, scratch);
+        e->file_changed =
+            has_file_changed(c, &e->edit, wall_ms, zones_of_templates(zones), scratch);
     }
 }
 
@@ -125,12 +140,13 @@ static struct applied_edit copy_edit(struct edit e, struct arena *a)
     e.key.name = arena_str(a, e.key.name);
     e.key.setting = arena_str(a, e.key.setting);
     e.value = arena_str(a, e.value);
+    e.file_layers = e.file_layers.n > 0 ? arena_str(a, e.file_layers) : STR_EMPTY;
     e.author = e.author.n > 0 ? arena_str(a, e.author) : STR_EMPTY;
     return (struct applied_edit){.edit = e, .state = EDIT_DORMANT, .problem = STR_EMPTY};
 }
 
 struct global_config *config_with_edits(struct global_config *c, struct edit_list edits,
-                                        const struct template_zones *zones)
+                                        int64_t wall_ms, const struct template_zones *zones)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(KIB(16));
     struct global_config *files = c->unedited != NULL ? c->unedited : c, *ret;
@@ -151,7 +167,7 @@ struct global_config *config_with_edits(struct global_config *c, struct edit_lis
     }
     qsort(v, n, sizeof(*v), by_key);
     for (size_t i = 0; i < n; i++) {
-        apply(ret, &v[i], zones, scratch);
+        apply(ret, &v[i], wall_ms, zones, scratch);
         arena_reset(scratch);
     }
     inherit_policies(ret);
@@ -171,13 +187,13 @@ int config_with_candidate(struct global_config *c, const struct edit *candidate,
     if (e.value.n > EDIT_VALUE_BYTES_MAX)
         return err_set(err, -E2BIG, "the value is too long (maximum %zu bytes)",
                        (size_t)EDIT_VALUE_BYTES_MAX);
-    e.file_hash = config_setting_hash(config_of_files(c), e.key, a);
+    edit_remember_file(&e, c, a);
     for (size_t i = 0; i < c->edits_n; i++) {
         if (&c->edits[i] != replaced)
             v[n++] = &c->edits[i].edit;
     }
     v[n++] = &e;
-    *ret = config_with_edits(c, (struct edit_list){v, n}, zones);
+    *ret = config_with_edits(c, (struct edit_list){v, n}, e.wall_ms, zones);
     applied = config_find_edit(*ret, e.key);
     if (applied == NULL || applied->state == EDIT_ACTIVE)
         return 0;

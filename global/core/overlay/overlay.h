@@ -24,9 +24,10 @@ struct applied_edit {
 };
 
 /* Returns a new reference to the files of `c` with these edits, instead of those that `c` has.
- * Resets are ignored, and the edits are copied. */
+ * Resets are ignored, and the edits are copied. A user without a shift after `wall_ms` may be
+ * missing from the files. */
 struct global_config *config_with_edits(struct global_config *c, struct edit_list edits,
-                                        const struct template_zones *zones);
+                                        int64_t wall_ms, const struct template_zones *zones);
 /* Returns a new reference to `c` with one more edit or reset. Fails with a message for the author
  * unless the whole value is valid. */
 MUST_CHECK int config_with_candidate(struct global_config *c, const struct edit *candidate,
@@ -44,6 +45,8 @@ struct str config_setting_value(const struct global_config *c, struct edit_key k
 const char *edit_state_name(enum edit_state state);
 /* Returns the edit_hash of config_setting_value. */
 uint64_t config_setting_hash(const struct global_config *c, struct edit_key key, struct arena *a);
+/* Sets the members of a new edit that describe the file's value. */
+void edit_remember_file(struct edit *e, const struct global_config *c, struct arena *a);
 /* Copies the result of config_lock_out_removed from the snapshot of the files, if it has changed.
  */
 void config_follow_lock_outs(struct global_config *c);

@@ -124,7 +124,7 @@ static const void *find_in_scope(struct global_loader *l, enum name_kind kind, s
     return found;
 }
 
-void substitute(struct global_config *config, struct applied_edit *e,
+void substitute(struct global_config *config, struct applied_edit *e, int64_t wall_ms,
                 const struct template_zones *zones, struct arena *scratch)
 {
     static void (*const loaders[EDIT_KINDS])(struct substitution *) = {
@@ -135,6 +135,7 @@ void substitute(struct global_config *config, struct applied_edit *e,
         .config = config,
         .scope = config_file_of_setting(config, e->edit.key),
         .zones = zones,
+        .wall_ms = wall_ms,
         .applied = e,
         .scratch = scratch};
     const struct json_view *value;

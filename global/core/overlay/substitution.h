@@ -11,6 +11,7 @@ struct substitution {
     struct global_config *config; /* The copy. */
     const struct config_file *scope;
     const struct template_zones *zones;
+    int64_t wall_ms;
     struct config_report report;
     struct applied_edit *applied;
     struct yaml_node *value;
@@ -18,7 +19,7 @@ struct substitution {
 };
 
 /* Changes the object in `config` unless the value is unusable, and sets the edit's state. */
-void substitute(struct global_config *config, struct applied_edit *e,
+void substitute(struct global_config *config, struct applied_edit *e, int64_t wall_ms,
                 const struct template_zones *zones, struct arena *scratch);
 
 /* Each of these functions changes its object only if substitution_is_valid. */

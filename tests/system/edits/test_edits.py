@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 from contextlib import closing
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -192,6 +193,63 @@ def test_an_edit_wins_over_a_changed_file_with_an_alarm(c, fix):
     assert "\ntocsin_global_edit_conflicts 1\n" in c.ask("g2", "/metrics")[1]
     c.edit(*fix)
     wait_for("the alarm to resolve", PATIENCE_S, lambda: not c.alarms("TocsinEditConflict"))
+
+
+def days_from_now(n):
+    return f"{datetime.now(UTC).date() + timedelta(days=n)} 09:00"
+
+
+def weekly(*users, **more):
+    """The second entry has the current shift, which ends in four days."""
+    return [{"users": list(users), "start": days_from_now(-10), "every": "1w", **more}]
+
+
+def set_file_layers(c, layers):
+    c.files["db/team.yml"]["schedules"][0]["layers"] = layers
+    c.roll_out()
+
+
+@pytest.mark.parametrize(("layers", "conflicts"), [
+    (weekly("ann", ["bob", "dan"], "cat", leaves={"cat": "2040-01-01", "ann": "2039-01-01"}), False),
+    (weekly("ann", "bob", "cat", leaves={"cat": "2040-01-01"}), False),
+    (weekly("ann", "bob", "cat", leaves={"cat": "2041-01-01"}), True),
+    (weekly("ann", "bob", "cat", leaves={"cat": "2040-01-01"}, every="2w"), True),
+    (weekly("ann", ["bob", "dan"]), True),
+], ids=["new_date", "deleted_from_both", "later_date", "other_change", "retained_by_the_edit"])
+def test_a_departure_in_the_file_conflicts_only_if_the_edit_ignores_it(c, layers, conflicts):
+    set_file_layers(c, weekly("ann", ["bob", "dan"], "cat", leaves={"cat": "2040-01-01"}))
+    c.set(LAYERS, weekly("cat", "bob", "ann"))
+    c.files["db/team.yml"]["schedules"][0]["layers"] = layers
+    assert ("still applies" in c.plan()) == conflicts
+    c.roll_out()
+    assert c.setting(LAYERS)["edit"]["file_changed"] == conflicts
+
+
+@pytest.mark.parametrize("edited", [False, True], ids=["file", "edit"])
+@pytest.mark.parametrize(("last_day", "has_shift"), [(4, False), (5, True)], ids=["no_shift_left", "one_shift_left"])
+def test_a_deleted_user_raises_an_alarm_only_with_a_shift_left(c, edited, last_day, has_shift):
+    def alarms():
+        return c.alarms("TocsinUserMissing") + c.alarms("TocsinEditConflict")
+
+    wait_for("earlier alarms to resolve", PATIENCE_S, lambda: not alarms())
+    layers = weekly("ann", "bob", "dan", leaves={"dan": days_from_now(last_day)})
+    if edited:
+        c.set(LAYERS, layers)
+    else:
+        set_file_layers(c, layers)
+    c.files["db/team.yml"]["users"].pop()
+    c.roll_out()
+    assert bool(alarms()) == has_shift
+
+
+def test_a_rotation_can_be_edited_while_it_names_a_deleted_leaver(c):
+    c.set(LAYERS, weekly("dan", "ann", "bob", leaves={"dan": days_from_now(-20)}))
+    c.files["db/team.yml"]["users"].pop()
+    c.roll_out()
+    c.tocsinctl("schedule", "edit", "db", "--add=cat", "--yes")
+    shifts = c.ask("g2", f"/api/v1/schedules/db?until={days_from_now(30)[:10]}")[1]["shifts"]
+    assert [shift["user"] for shift in shifts] == ["bob", "cat", "ann", "bob", "cat"]
+    assert "dan" not in str(c.setting(LAYERS)["value"][-1])
 
 
 def test_the_plan_warns_of_an_edit_that_outlasts_a_trial(c):
