@@ -99,6 +99,8 @@ static void print_effect(struct json_object *preview)
     table_print_line(stdout, "Checked for new gaps and absent people until " STR_FMT ".",
                      STR_ARG(str_sub(am_text_of(preview, "until"), 0, strlen("2006-01-02"))));
     (void)fflush(stdout);
+    if (am_text_of(preview, "replaces").n > 0)
+        cli_warn(STR_FMT, STR_ARG(am_text_of(preview, "replaces")));
     JSON_EACH (am_list_of(preview, "warnings"), it)
         cli_warn(STR_FMT, STR_ARG(json_str(it.o)));
 }
@@ -204,10 +206,10 @@ static int save(const struct cli_args *a, const struct cli_http *http, const cha
                                 member_text(preview, "version"));
     const char *path = cli_text("/api/v1/edits/%s", key);
     struct cli_response saved CLEARED_RESPONSE = {0};
-    bool resets = cli_on(a, "reset");
+    bool resets = cli_on(a, "reset"), replaces = am_text_of(preview, "replaces").n > 0;
     struct err err;
 
-    if (!cli_on(a, "yes") && !cli_confirm("Save?"))
+    if (!cli_on(a, "yes") && !cli_confirm(replaces ? "Replace the scheduled change?" : "Save?"))
         return cli_fail("nothing was saved; use --yes to skip the confirmation prompt");
     if (resets)
         path = cli_text("%s?version=%s", path, cli_escape(am_text_of(preview, "version")));

@@ -221,6 +221,8 @@ static void print_shifts(struct json_object *response)
 
     objects_print_table(format_users(am_list_of(response, "shifts")), shifts, ARRAY_SIZE(shifts),
                         "no shifts in this period");
+    JSON_EACH (am_list_of(response, "pending_changes"), it)
+        table_print_clean("", json_str(it.o));
     JSON_EACH (list, it)
         format_override(it.o);
     if (am_length(list) > 0) {

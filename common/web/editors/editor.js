@@ -31,6 +31,15 @@ function isOnScreen(e) {
 }
 
 /**
+ * Asks before a scheduled change loses its date. The browser does not submit the form until the box is checked.
+ * @param {string} change
+ */
+function replacementQuestion(change) {
+  return [banner("warning", `${change} If you save, it takes effect together with your change instead.`),
+    element("label", { class: "choice" }, element("input", { id: "replace-pending", type: "checkbox", required: "" }), "Replace the scheduled change")];
+}
+
+/**
  * Loads who has edited a setting, and whether the user may change it.
  * @param {{name: string, editable?: boolean}} object
  * @param {string} kind
@@ -52,16 +61,19 @@ async function openEditor(title, key, createForm) {
   const setting = await callApi(`api/v1/editors/${key}`), { version } = setting;
   if (document.querySelector("dialog")) return;
   const fields = element("div", {}), effect = element("div", { id: "effect", "aria-live": "polite" });
+  const question = element("div", {}); // It is outside the scrolling part, so it is always on screen.
   /** @type {Preview | undefined} The preview of the current input, once it is shown. */
   let shown;
   let changes = 0, timer = 0, warningsSeen = false;
   const preview = async () => {
+    clearTimeout(timer);
     const own = changes;
     const result = form.missing() ? banner("info", form.missing())
       : await callApi(`api/v1/editors/${key}/preview`, { ...form.request(), version }).catch(errorText);
     if (own !== changes) return;
     shown = result instanceof Node ? undefined : result;
     effect.replaceChildren(...(shown ? effectOf(shown) : [result]));
+    question.replaceChildren(...(shown?.replaces ? replacementQuestion(shown.replaces) : []));
     for (const link of effect.querySelectorAll("a")) link.target = "_blank"; // Leaving the view would discard the form.
     effect.removeAttribute("aria-busy");
   };
@@ -69,6 +81,7 @@ async function openEditor(title, key, createForm) {
     changes++;
     warningsSeen = false;
     shown = undefined;
+    question.replaceChildren();
     effect.setAttribute("aria-busy", "true");
     clearTimeout(timer);
     timer = setTimeout(preview, TYPING_PAUSE_MS);
@@ -89,8 +102,8 @@ async function openEditor(title, key, createForm) {
   };
   fields.append(...form.fields());
   effect.append(element("p", { class: "soft" }, "Make a change to see its effect here. Nothing applies until you save."));
-  const box = dialog(title, [element("div", { class: "editor-parts" }, fields, element("section", { class: "effect" }, element("h2", {}, "Preview"), effect))],
-    { text: "Save", run: save });
+  const box = dialog(title, [element("div", { class: "editor-parts" }, fields, element("section", { class: "effect" }, element("h2", {}, "Preview"), effect)),
+    question], { text: "Save", run: save });
   if (setting.edit?.warning) changed(); // Saving the same value again resolves the conflict with the file.
   box.classList.add("editor");
   box.addEventListener("close", () => document.getElementById("edit")?.focus({ preventScroll: true }));

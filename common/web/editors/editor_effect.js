@@ -10,7 +10,7 @@ import { badge, banner, person, withDistinctHues } from "../lib/ui.js";
  * @typedef {Change & {from: string, until: string}} MovedShift
  * @typedef {{value: unknown, version: string, name: string, time_zone: string, until: string, teams: string[], teams_total: number,
  *   on_call?: Change, policy?: import("../teams/policy_steps.js").Policy, shifts: MovedShift[] | null, warnings: string[], kept: string[],
- *   calendar?: import("./editor_calendar.js").Calendar}} Preview
+ *   replaces?: string, calendar?: import("./editor_calendar.js").Calendar}} Preview
  */
 
 const SHIFTS_SHOWN = 3, SHIFTS_MAX = 100;

@@ -124,6 +124,7 @@ export async function schedule(name, asked) {
           { shape: "plus", denied: s.denied.override, attributes: { id: "add-override", class: "first", "aria-keyshortcuts": "n" } })] }),
     ...editNotes(editing, "the rotation"),
     element("div", { class: "stats" }, tile("on-call-now", "On call now", onCallNow(s, zone)), tile("on-call-next", "Next", onCallNext(s, zone))),
+    ...(s.pending_changes ?? []).map(text => banner("info", text)),
     ...absenceBanners(s, zone),
     ...([s, ...s.layers].some(row => row.truncated)
       ? [banner("warning", "This period has too many shifts to show them all. Select a shorter range to see the rest.")] : []),

@@ -16,7 +16,7 @@ import { badge, person, withDistinctHues } from "../lib/ui.js";
  *   teams_total: number, members: string[]}} Overview
  * @typedef {{id: string, user: string, from: string, until: string, on_call: {from: string, until: string}[]}} ApiAbsence
  * @typedef {Overview & {layers: Row[], overrides: ApiOverride[], absences?: ApiAbsence[], absences_truncated?: boolean,
- *   editable?: boolean, denied: {override?: string}}} Schedule
+ *   editable?: boolean, pending_changes?: string[], denied: {override?: string}}} Schedule
  */
 
 /** @param {string} name */

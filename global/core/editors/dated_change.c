@@ -127,12 +127,14 @@ static void note_change(struct builder *b, int64_t local_ms)
     r->last_wall_ms = max_i64(r->last_wall_ms, wall_ms);
 }
 
-static void note_displaced(struct builder *b, int64_t local_ms)
+static void note_displaced(struct builder *b, size_t layer)
 {
-    int64_t wall_ms = instant_of(b->c, local_ms);
+    int64_t wall_ms = instant_of(b->c, b->c->old->layers[layer].start_local_ms);
 
-    if (b->result.displaced_wall_ms == 0 || wall_ms < b->result.displaced_wall_ms)
+    if (b->result.displaced_wall_ms == 0 || wall_ms < b->result.displaced_wall_ms) {
         b->result.displaced_wall_ms = wall_ms;
+        b->result.displaced_layer = layer;
+    }
 }
 
 /* Moving a layer behind a later one changes its precedence, so that also counts. */
@@ -267,7 +269,7 @@ static void append_old_versions(struct builder *b, size_t origin)
         if (is_cut && is_pending) {
             note_change(b, min_i64(l->start_local_ms, end_ms));
             if (i > first && l->start_local_ms != end_ms)
-                note_displaced(b, l->start_local_ms);
+                note_displaced(b, i);
             continue;
         }
         if (layer_has_ended(c->old, i, c->now_wall_ms, c->zones) ||

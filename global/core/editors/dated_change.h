@@ -26,6 +26,7 @@ struct dated_layers {
     const struct schedule_layer **sources; /* The old or new layer from which each was made. */
     int64_t first_wall_ms, last_wall_ms;   /* When the first and the last layer change, or 0. */
     int64_t displaced_wall_ms; /* The date of a pending change that this one replaces, or 0. */
+    size_t displaced_layer;    /* The old layer that starts at that date. */
 };
 
 MUST_CHECK int dated_change_apply(const struct dated_change *c, struct dated_layers *ret,

@@ -8,6 +8,7 @@
 #include "global/core/editors/keep_shift.h"
 #include "global/core/node/node.h"
 #include "global/core/overlay/layer_versions.h"
+#include "global/core/overlay/pending_changes.h"
 #include "global/core/overlay/substitution.h"
 #include "global/core/schedules/schedules_api.h"
 
@@ -317,13 +318,17 @@ static void describe(struct drafting *d, const struct dated_layers *layers)
     struct arena *a = d->arena;
 
     warn_of_file_leaves(d);
-    if (layers->displaced_wall_ms != 0)
+    if (layers->displaced_wall_ms != 0) {
+        d->draft.replaces =
+            pending_change_text(d->change.old, layers->displaced_layer, d->change.now_wall_ms,
+                                &node_context(d->g)->zones, a);
         *ARENA_PUSH(a, &d->draft.warnings) =
             arena_fmt(a,
                       "Changes to this rotation that are scheduled for %s or later will take "
                       "effect together with this change instead. To keep their dates, undo them "
                       "in this change and schedule them again.",
                       time_text(d, layers->displaced_wall_ms));
+    }
     if (d->change.effective == EFFECTIVE_NOW || layers->first_wall_ms == 0)
         return;
     warn_of_extra_shifts(d, layers);

@@ -11,7 +11,8 @@ struct sentences {
 
 struct edit_draft {
     struct global_config *candidate;
-    struct sentences kept, warnings;     /* `kept` describes the adjustments. */
+    struct sentences kept, warnings; /* `kept` describes the adjustments. */
+    struct str replaces; /* Describes the first pending change that loses its date, if any. */
     int64_t first_wall_ms, last_wall_ms; /* When the first and the last layer change, or 0. */
 };
 

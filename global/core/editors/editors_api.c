@@ -82,6 +82,7 @@ static void answer(const struct global *g, const struct edit_attempt *attempt,
         json_put_raw(w, "value", change->value);
     if (draft->first_wall_ms != 0)
         json_put_time(w, "effective", draft->first_wall_ms);
+    json_put_nonempty(w, "replaces", draft->replaces);
     json_key_array(w, "kept");
     for (size_t i = 0; i < draft->kept.n; i++)
         json_add_str(w, draft->kept.v[i]);

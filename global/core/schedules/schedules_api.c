@@ -14,6 +14,7 @@
 #include "global/core/oncall/absences.h"
 #include "global/core/oncall/timeline.h"
 #include "global/core/overlay/layer_versions.h"
+#include "global/core/overlay/pending_changes.h"
 #include "global/core/paging/contact_validation.h"
 #include "global/core/schedules/substitutes.h"
 
@@ -578,6 +579,24 @@ static void put_details(const struct view *v, const struct engine_request *r, st
     json_close_object(v->w);
 }
 
+static void put_pending_changes(const struct view *v)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < v->s->layers_n; i++) {
+        struct str text = pending_change_text(v->s, i, node_now(v->g).wall_ms,
+                                              &node_context(v->g)->zones, v->arena);
+
+        if (text.n == 0)
+            continue;
+        if (n++ == 0)
+            json_key_array(v->w, "pending_changes");
+        json_add_str(v->w, text);
+    }
+    if (n > 0)
+        json_close_array(v->w);
+}
+
 void schedule_show(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
@@ -593,6 +612,7 @@ void schedule_show(struct global *g, const struct engine_request *r, struct out 
     json_put_i64(w, "v", 1);
     json_put_str(w, "name", s->name);
     json_put_str(w, "time_zone", s->time_zone);
+    put_pending_changes(&v);
     if (http_param_bool(&q, "timeline", false)) {
         put_details(&v, r, p);
     } else {

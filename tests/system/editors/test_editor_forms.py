@@ -201,6 +201,26 @@ def test_a_lead_finds_a_person_and_schedules_two_changes(w, screen, size):
     assert w.shifts(5) == ["bob", "carol", "alice", "zk", "carol"]
 
 
+def test_replacing_a_pending_change_needs_a_confirmation_on_screen(w, screen):
+    w.ctl("schedule", "edit", "storage", "--add=dave", f"--effective={day(60)}", "--yes")
+    scheduled = w.value(ROTATION)
+    assert "It adds dave." in w.ctl("schedule", "show", "storage")
+    assert "It adds dave." in w.ctl("schedule", "edit", "storage", "--remove=carol", status=1)
+    screen.show(w, "schedules/storage", "phone")
+    screen.until("It adds dave.")
+    screen.check("pending")
+    screen.tap("#edit", "[aria-label='Remove carol']")
+    screen.effect()
+    assert screen.run("""const box = document.getElementById('replace-pending').getBoundingClientRect();
+                         return document.elementFromPoint(box.x + 5, box.y + 5).id""") == "replace-pending"
+    screen.check("replace")
+    screen.tap("#dialog-submit", "#dialog-submit")
+    assert screen.has("dialog form:invalid:not([aria-busy])") and w.value(ROTATION) == scheduled
+    screen.tap("#replace-pending")
+    screen.submit()
+    screen.until("It adds dave. It removes carol.")
+
+
 def test_a_person_who_is_about_to_leave_can_be_added_again(w, screen):
     w.save_edit(ROTATION, [weekly("alice", "bob", "carol", leaves={"bob": day(4)})])
     screen.show(w, "schedules/storage")
