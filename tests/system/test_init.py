@@ -353,6 +353,25 @@ def test_any_valid_user_name_gives_a_valid_setup(tmp_path, user):
     assert load(tmp_path / "s/g1/global.yml")["users"][0]["name"] == user
 
 
+@pytest.mark.parametrize(("old", "new", "is_noted"), [
+    ("", "", False),
+    ("{role: primary}], delay: 10m", "{role: primary}], delay: 15m", False),
+    ("{role: primary}], delay: 10m", "{role: primary}], delay: 16m", True),
+    ("{team: members}", "{role: primary}", True),
+    ("{team: members}", "{user: carol}", True),  # She is her own backup in every third week.
+])
+def test_the_root_policy_reaches_a_second_person_or_gets_a_note(tmp_path, old, new, is_noted):
+    init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
+    config = tmp_path / "s/g1/global.yml"
+    colleagues = "".join(f"  - {{name: {name}, notify: [{{receiver: page-log}}]}}\n" for name in ("bob", "carol"))
+    text = config.read_text().replace("\nusers:\n", "\nusers:\n" + colleagues).replace("[alice]", "[alice, bob, carol]")
+    config.write_text(text.replace(old, new))
+    assert ("no second person" in run(TOCSINCTL, "check-config", "--strict", config)) == is_noted
+    if not old:
+        printed = run(TOCSINCTL, "simulate", f"--global.config={config}", "Down", "severity=critical", "--at=2026-01-06T03:00:00Z")
+        assert re.findall(r"(?m)^(0s|10m) +\S+ +(\w+)", printed) == [("0s", "alice"), ("10m", "alice"), ("10m", "bob"), ("10m", "carol")]
+
+
 def test_slack_is_a_valid_contact_method(tmp_path):
     init(tmp_path / "s", "--slack=https://slack.example.org/services/T/B/x", f"--port-base={free_port_base(4)}")
     check_nodes(tmp_path / "s")

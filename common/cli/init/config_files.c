@@ -156,7 +156,9 @@ static void add_people(struct buf *b, const struct plan *p)
                 "    notify:\n"
                 "      - {receiver: %s}\n"
                 "\n"
-                "# The users of a layer take turns being on call.\n"
+                "# The users of a layer take turns being on call. To add someone without moving "
+                "the current shift,\n"
+                "# use the editor, or also set a future date, as in joins: {bob: 2030-01-07}.\n"
                 "schedules:\n"
                 "  - name: %s\n"
                 "    time_zone: UTC\n"
@@ -186,25 +188,27 @@ static void add_rosters(struct buf *b, const struct plan *p)
 
 static void add_teams(struct buf *b, const struct plan *p)
 {
-    buf_add_fmt(b,
-                "\n"
-                "# Each step pages its recipients and then waits for an acknowledgement.\n"
-                "escalation_policies:\n"
-                "  - name: default\n"
-                "    steps:\n"
-                "      - {notify: [{role: primary}], delay: 10m}\n"
-                "    repeat: 2\n"
-                "\n"
-                "# The root team is paged for every alert that no other team owns.\n"
-                "teams:\n"
-                "  - name: root\n"
-                "    members: [%s]\n"
-                "    escalation_policy: default\n"
-                "    roles: {primary: %s} # A role refers to a schedule, user or receiver.\n"
-                "  # - name: storage\n"
-                "  #   owns: ['team=\"storage\"']\n"
-                "  #   roles: {primary: %s}\n",
-                quoted(p, p->user), schedule_name(p), schedule_name(p));
+    buf_add_fmt(
+        b,
+        "\n"
+        "# Each step pages its recipients and then waits for an acknowledgement.\n"
+        "escalation_policies:\n"
+        "  - name: default\n"
+        "    steps:\n"
+        "      - {notify: [{role: primary}], delay: 10m}\n"
+        "      - {notify: [{team: members}], delay: 10m} # Everyone in the team's members.\n"
+        "    repeat: 2\n"
+        "\n"
+        "# The root team is paged for every alert that no other team owns.\n"
+        "teams:\n"
+        "  - name: root\n"
+        "    members: [%s]\n"
+        "    escalation_policy: default\n"
+        "    roles: {primary: %s} # A role refers to a schedule, user or receiver.\n"
+        "  # - name: storage\n"
+        "  #   owns: ['team=\"storage\"']\n"
+        "  #   roles: {primary: %s}\n",
+        quoted(p, p->user), schedule_name(p), schedule_name(p));
 }
 
 static void add_access(struct buf *b, const struct plan *p)

@@ -5,6 +5,7 @@
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/rotation.h"
 #include "global/core/config/schedule.h"
+#include "global/core/config/second_person_check.h"
 #include "global/core/config/team_members.h"
 
 #define GAPS_SHOWN 3 /* Maximum number of gaps listed per team. */
@@ -197,7 +198,7 @@ static void check_members(const struct global_config *c, const struct team *t,
         if (step_pages_members(&t->policy->steps[i]) && team_paged_members(c, t).n == 0)
             error_list_add(ret, t->line,
                            "team \"" STR_FMT "\": step %zu pages the team's members, but no user "
-                                             "is a member; add users to \"members\"",
+                           "is a member; add users to \"members\"",
                            STR_ARG(t->name), i + 1);
     }
 }
@@ -292,6 +293,7 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
         check_last_step(c, &t, checked, warnings_for(c, NULL, t.policy, ret));
         check_support_hours(&t, from_wall_ms, zones, own);
     }
+    second_person_check(c, from_wall_ms, from_wall_ms + COVERAGE_MS, zones, ret);
     for (size_t i = 0; i < c->schedules_n; i++)
         VEC_CLEAR(&gaps[i]);
     free(checked);
