@@ -212,6 +212,55 @@ void init_install_script(struct buf *b, const struct plan *p, const struct plan_
             "echo \"Installed the configuration of $binary.\"\n"));
 }
 
+void init_push_script(struct buf *b, const struct plan *p)
+{
+    const struct plan_node *n;
+
+    buf_add_str(b, STR("#!/bin/sh\n"
+                       "# \"tocsinctl pki renew\" runs this script to copy a node's renewed files "
+                       "to its host.\n"
+                       "set -eu\n"
+                       "node=${TOCSIN_SITE:+$TOCSIN_SITE/}$TOCSIN_NODE\n"
+                       "case $node in\n"));
+    for (size_t i = 0; (n = plan_node_at(p, i)) != NULL; i++)
+        buf_add_fmt(b, "(%s%s%s) host=root@%s ;;\n", n->site != NULL ? n->site : "",
+                    n->site != NULL ? "/" : "", n->name, n->host);
+    buf_add_str(
+        b, STR("(*) echo \"The host of $node is unknown. Add it to $0.\" >&2; exit 1 ;;\n"
+               "esac\n"
+               "# The files inherit the group tocsin from the directory.\n"
+               "ssh -oBatchMode=yes \"$host\" 'mkdir -p /etc/tocsin/new'\n"
+               "scp -Bq \"$TOCSIN_CERT\" \"$TOCSIN_KEY\" \"$TOCSIN_CA\" \"$TOCSIN_CRL\" "
+               "\"$host:/etc/tocsin/new/\"\n"
+               "ssh -oBatchMode=yes \"$host\" 'cd /etc/tocsin/new && chmod 0640 * && mv * ..'\n"));
+}
+
+void init_renewal_script(struct buf *b, const struct plan *p)
+{
+    buf_add_fmt(b,
+                "#!/bin/sh\n"
+                "# Run this as root to renew the nodes' certificates from this directory with a "
+                "daily timer.\n"
+                "set -eu\n"
+                "cd \"$(dirname \"$0\")\"\n"
+                "# The timer has no SSH agent, so first try one renewal without it.\n"
+                "unset SSH_AUTH_SOCK\n"
+                "./tocsinctl pki renew %s --push-command ./push\n"
+                "settings=${DESTDIR:-}/etc/systemd/system/tocsin-pki-renew.service.d\n"
+                "mkdir -p \"$settings\"\n"
+                "cat >\"$settings/setup.conf\" <<END\n"
+                "[Service]\n"
+                "User=root\n"
+                "WorkingDirectory=$PWD\n"
+                "ReadWritePaths=\n"
+                "ReadWritePaths=\"$PWD\"\n"
+                "END\n"
+                "systemctl daemon-reload\n"
+                "systemctl start tocsin-pki-renew.service\n"
+                "systemctl enable --now tocsin-pki-renew.timer\n",
+                p->globals[0].name);
+}
+
 void init_wrapper_script(struct buf *b, const struct plan *p, const char *binaries)
 {
     buf_add_fmt(
@@ -236,9 +285,13 @@ static void add_install_steps(struct buf *b, const struct plan *p, const char *d
     for (size_t i = 0; (n = plan_node_at(p, i)) != NULL; i++)
         buf_add_fmt(b,
                     "  scp -rp %s/%s root@%s: &&\n"
-                    "    ssh root@%s '%s/install && rm -r %s && systemctl enable --now %s'\n",
+                    "    ssh root@%s '%s/install && rm -r %s && systemctl enable --now %s &&\n"
+                    "      systemctl enable --now tocsin-backup@%s.timer && systemctl start "
+                    "tocsin-backup@%s'\n",
                     directory, n->directory, n->host, n->host, n->directory, n->directory,
-                    plan_binary(n));
+                    plan_binary(n), plan_binary(n), plan_binary(n));
+    buf_add_fmt(b, "Schedule the renewal of the certificates, as root:\n  %s/schedule-renewal\n",
+                directory);
 }
 
 void init_next_steps(struct buf *b, const struct plan *p, const char *directory)

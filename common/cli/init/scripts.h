@@ -10,6 +10,9 @@ void init_start_script(struct buf *b, const struct plan *p, const char *binaries
 void init_stop_script(struct buf *b, const struct plan *p);
 /* The script that installs a node's files on its host. */
 void init_install_script(struct buf *b, const struct plan *p, const struct plan_node *n);
+/* The scripts that copy renewed certificates to the hosts, and that schedule the renewal. */
+void init_push_script(struct buf *b, const struct plan *p);
+void init_renewal_script(struct buf *b, const struct plan *p);
 /* The wrapper that runs tocsinctl with the addresses and the login of this setup. */
 void init_wrapper_script(struct buf *b, const struct plan *p, const char *binaries);
 

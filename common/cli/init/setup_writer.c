@@ -162,6 +162,11 @@ static void write_scripts(struct writer *w)
         write_text(w, ".", "start", PRIVATE_SCRIPT);
         init_stop_script(&w->text, w->plan);
         write_text(w, ".", "stop", PRIVATE_SCRIPT);
+    } else {
+        init_push_script(&w->text, w->plan);
+        write_text(w, ".", "push", PRIVATE_SCRIPT);
+        init_renewal_script(&w->text, w->plan);
+        write_text(w, ".", "schedule-renewal", PRIVATE_SCRIPT);
     }
     if (w->plan->contact == CONTACT_LOG)
         make_directory(w, "page-log");
