@@ -1,0 +1,1 @@
+tocsin_pytest(setup_and_people)
