@@ -106,9 +106,8 @@ static void the_members_of_a_team_must_be_users_and_cover_no_gap(void **state UN
     static const char policy[] =
         "- {name: p, steps: [{notify: [{role: primary}]}, {notify: [{team: members}]}]}\n";
 
-#define TEAM(member, schedule) \
-    "- {name: root, escalation_policy: p, members: [" member "], roles: {primary: " schedule "}}" \
-                                                                                             "\n"
+#define TEAM(member, rota) \
+    "- {name: root, escalation_policy: p, members: [" member "], roles: {primary: " rota "}}\n"
     assert_string_equal(coverage_warnings(policy, TEAM("ann", "all")), "");
     assert_contains(coverage_warnings(policy, TEAM("ann", "day")), "has no one on call");
     assert_contains(coverage_warnings(policy, TEAM("joe", "all")), "unlikely to wake anyone");
