@@ -134,6 +134,7 @@ def test_findings_about_access_are_notes(ctl, tmp_path):
         return ctl("check-config", "--strict", name)
 
     config = global_config()
+    config["escalation_policies"][0]["steps"][0]["notify"].append({"user": "alice"})  # One person alone would get another note.
     access = config["access"]
     access["grants"].pop(0)
     access["tokens"].append(token_entry("soon", time.strftime("%F", time.gmtime(time.time() + 5 * 86400)), purpose="heartbeats",
