@@ -52,13 +52,18 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
     (config / "sites/fra1/federation.yml").write_text((config / "edge/federation.yml").read_text().replace("people(sre)", "carol"))
     replace(config / "sites/fra1/federation.yml", "{{ .User.email }}", "carol@example.org")
     (config / "sites/fra1/web.yml").write_text(f"basic_auth_users: {{dave: $2y$10${'e' * 53}}}\n")
+    existing = (config / "global/global.yml").read_bytes()
     status, output = prepare(tmp_path, "-e", "tocsin_strict=true")
+    assert (config / "global/global.yml").read_bytes() == existing
     assert status != 0 and re.search(r"fra1/federation.yml:\d+: .*carol", output) and re.search(r"fra1/web.yml:\d+: .*dave", output)
     assert "cannot log in at the edges: bob." in " ".join(output.split())
 
     subprocess.run([TOCSINCTL, "check-config", "--strict", rendered / "global/global.yml", rendered / "global/web.yml",
                     *rendered.glob("sites/ams1/*.yml")], check=True)
     assert 'members: ["alice", "bob"]' in (rendered / "global/global.yml").read_text()
+    settings = yaml.safe_load((rendered / "global/global.yml").read_text())
+    assert settings["schedules"][0]["layers"][0]["users"] == ["alice"]
+    assert settings["escalation_policies"][0]["steps"][1]["notify"] == [{"team": "members"}]
     assert "phone: +4917100\n" in (rendered / "global/people.yml").read_text()
     federation = yaml.safe_load((rendered / "sites/ams1/federation.yml").read_text())
     assert (federation["site"], federation["peers"], len(federation["uplink"]["globals"])) == ("ams1", {"expected": 2}, 3)
