@@ -144,6 +144,13 @@ def entries(name: str, parent: dict[str, Any], key: str) -> list[dict[str, Any]]
     return found
 
 
+def pop_boolean(name: str, parent: dict[str, Any], key: str) -> bool | None:
+    value = parent.pop(key, None)
+    if value not in (None, "true", "false"):
+        raise Invalid(f"{name}: {key} must be true or false")
+    return None if value is None else value == "true"
+
+
 # ---- people ----
 
 class People:
@@ -152,12 +159,17 @@ class People:
         self.hashes: dict[str, str] = {}
         self.edge_hashes: dict[str, str] = {}
         self.groups: dict[str, list[dict[str, Any]]] = {}
+        self.removed: list[str] = []
         for user in entries("people.yml", self.document, "users"):
             if not isinstance(user.get("name"), str):
                 raise Invalid("people.yml: each user needs a name")
             for group in section("people.yml", user, "groups", list):
                 self.groups.setdefault(str(group), []).append(user)
             del user["groups"]
+            if pop_boolean("people.yml", user, "removed"):
+                self.removed.append(user["name"])
+                user.pop("password_hash", None)
+                user.pop("edge_password_hash", None)
             if "password_hash" in user:
                 self.hashes[user["name"]] = user.pop("password_hash")
             if "edge_password_hash" in user:
@@ -165,6 +177,9 @@ class People:
                 if self.edge_hashes[user["name"]] == self.hashes.get(user["name"]):
                     raise Invalid(f"people.yml: {user['name']} has the same password at the edges as at the global tier, so a compromised "
                                   "edge could capture it; create edge_password_hash from another password")
+
+    def remaining(self, users: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        return [user for user in users if user["name"] not in self.removed]
 
     def members(self, place: str, value: Any) -> list[dict[str, Any]]:
         """Returns the users that people(GROUP) stands for, or an empty list for any other value."""
@@ -192,7 +207,8 @@ class People:
             return
         receivers = entries(name, federation, "receivers")
         copies, copied, used = {}, [], []
-        for step in entries(name, federation["standby"], "steps"):
+        steps = entries(name, federation["standby"], "steps")
+        for step in list(steps):
             recipients = []
             for recipient in entries(name, step, "notify"):
                 users = self.members(name, recipient.get("user"))
@@ -204,10 +220,12 @@ class People:
                 if receiver is None:
                     raise Invalid(f"{name}: the receiver for {recipient['user']} must be defined under receivers in this file")
                 copied.append(receiver["name"])
-                for user in users:
+                for user in self.remaining(users):
                     own = f"{receiver['name']}/{user['name']}"
                     copies[own] = with_contacts(name, receiver, user) | {"name": own}
                     recipients.append(recipient | {"receiver": own, "user": user["name"]})
+            if step["notify"] and not recipients:
+                steps.remove(step)
             step["notify"] = recipients
         receivers[:] = [r for r in receivers if r.get("name") not in copied or r.get("name") in used] + list(copies.values())
 
@@ -339,8 +357,9 @@ class Deployment:
         web = self.web("global/web.yml", files.get("web.yml", b""), self.people.hashes)
         web.setdefault("tls_server_config", {"cert_file": "node.pem", "key_file": "node.key"})
         files["web.yml"] = dump(web)
+        people = self.people.document | {"users": self.people.remaining(self.people.document["users"])}
         return add_generated("global", files,
-                             {"people.yml": dump(self.people.document), "cluster.key": read(self.secrets / "cluster.key", self.decrypted)})
+                             {"people.yml": dump(people), "cluster.key": read(self.secrets / "cluster.key", self.decrypted)})
 
     def edge_files(self, node: Node) -> Files:
         own = read_tree(self.config / node.cluster, self.decrypted)
@@ -366,7 +385,7 @@ class Deployment:
             roles = section(name, access, "roles")
             for key in list(roles):
                 if users := self.people.members(name, key):
-                    roles.update(dict.fromkeys((user["name"] for user in users), roles.pop(key)))
+                    roles.update(dict.fromkeys((user["name"] for user in self.people.remaining(users)), roles.pop(key)))
             files["web.yml"] = dump(web)
         return files
 
@@ -468,6 +487,8 @@ def render(module: AnsibleModule) -> dict[str, Any]:
         write_bundle(output / "bundles" / node.host, token, files, {defaults: deployment.defaults(node, files)})
         for name in files if is_first else ():
             write(output / "files" / node.cluster / name, files[name])
+    # The nodes accept references to a removed user, but check-config and plan reject them as typos. Their copy therefore has all users.
+    write(output / "files/global/people.yml", dump(deployment.people.document))
 
     without_login = deployment.people.hashes.keys() - deployment.people.edge_hashes.keys()
     if without_login and any("web.yml" in files for cluster, files in clusters.items() if cluster != "global"):
