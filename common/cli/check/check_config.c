@@ -218,6 +218,7 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
     bool good, incomplete = false;
 
     if (config_report_parse(report, buf_str(&f->text), true, a, &root) == 0) {
+        const struct yaml_node *forward;
         struct step_receivers receivers = {0};
 
         federation_load(&l, root, am->config, &c);
@@ -226,6 +227,9 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
             receivers = (struct step_receivers){&c.receivers,
                                                 am->config != NULL ? &am->config->receivers : NULL};
         check_step_users(root, receivers, check, a, &report->warnings);
+        forward = report->errors.n == 0 ? yaml_find(root, "forward") : NULL;
+        if (forward != NULL)
+            check_probe_forwarding(&c, am->config, forward->line, &report->warnings);
     }
     config_report_sort(report);
     if (incomplete && report->errors.n == 0)

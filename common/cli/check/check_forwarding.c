@@ -296,3 +296,23 @@ void check_forwarding(const struct federation_config *f, const struct am_config 
     else
         note_own_alerts(&v);
 }
+
+void check_probe_forwarding(const struct federation_config *f, const struct am_config *am, int line,
+                            struct error_list *ret)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    bool uses_routes = f->forward_receivers.n > 0;
+
+    if (uses_routes && (am == NULL || f->probe_labels.n == 0))
+        return;
+    if (forward_selects(f, am != NULL ? am->root : NULL, forward_probe_labels(f, a)))
+        return;
+    /* The Ansible role stops a rollout if it finds "does not select a typical alert". */
+    error_list_add_note(ret, line,
+                        "forward.%s does not select a typical alert with %s, so it would not page; "
+                        "correct the setting, or set forward.probe_labels to the labels of an "
+                        "alert that must page",
+                        uses_routes ? "receivers" : "matchers",
+                        f->probe_labels.n > 0 ? "the labels in forward.probe_labels"
+                                              : "severity=\"critical\"");
+}

@@ -79,3 +79,15 @@ bool forward_selects(const struct federation_config *f, const struct route *root
     return (matchers_match(&f->forward, labels) && matchers_apply(f, labels)) ||
            (f->forward_receivers.n > 0 && is_routed(f, root, labels));
 }
+
+struct labels forward_probe_labels(const struct federation_config *f, struct arena *a)
+{
+    struct labels l = labels_with(a, (struct labels){0}, STR("severity"), STR("critical"));
+
+    /* With its usual name, the probe would count as an alarm, which ignores the routes. */
+    l = labels_with(a, l, STR("alertname"),
+                    str_from(f->forward_receivers.n > 0 ? "Probe" : "TocsinProbe"));
+    LABELS_EACH (&f->probe_labels, it)
+        l = labels_with(a, l, it->name, it->value);
+    return l;
+}

@@ -22,3 +22,5 @@ struct route_list forward_routes(const struct federation_config *f, const struct
                                  struct labels labels, struct arena *a);
 bool forward_selects(const struct federation_config *f, const struct route *root,
                      struct labels labels);
+/* Returns the labels of a typical alert that must page. */
+struct labels forward_probe_labels(const struct federation_config *f, struct arena *a);

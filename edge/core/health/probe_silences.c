@@ -4,21 +4,14 @@
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "common/core/monitoring/silence_reach.h"
 #include "common/core/mute/global_silence_copy.h"
+#include "edge/core/alerts/forward_selection.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/node/node.h"
 
 struct labels probe_labels(const struct edge *e, struct arena *a)
 {
-    const struct federation_config *c = edge_config(e)->federation;
-    struct labels l = labels_with(a, (struct labels){0}, STR("severity"), STR("critical"));
-
-    /* With its usual name, the probe would count as an alarm, which ignores the routes. */
-    l = labels_with(a, l, STR("alertname"),
-                    str_from(c->forward_receivers.n > 0 ? "Probe" : "TocsinProbe"));
-    LABELS_EACH (&c->probe_labels, it)
-        l = labels_with(a, l, it->name, it->value);
-    return l;
+    return forward_probe_labels(edge_config(e)->federation, a);
 }
 
 struct str probe_expire_command(const struct edge *e, const struct silence *s, struct arena *a)

@@ -98,6 +98,19 @@ def test_a_route_that_surprises_no_critical_alert_gets_no_note(check, route):
     assert (done.returncode, done.notes) == (0, []), done.stdout
 
 
+@pytest.mark.parametrize(("forward", "has_note"), [
+    ("matchers: [severity=critcal]", True), ("matchers: [severity=page]", True), ("matchers: [severity=critical, tier=1]", True),
+    ("matchers: [severity=page], probe_labels: {severity: page}", False), ("matchers: ['severity=~\"critical|page\"']", False),
+    ("receivers: [pager]", False), ("receivers: [pager], probe_labels: {team: web}", False),
+    ("receivers: [pager], probe_labels: {team: db}", True)])
+def test_a_selection_that_misses_the_probe_gets_only_a_note(check, forward, has_note):
+    routes = ("route: {receiver: chat, routes: [{matchers: [team=web], receiver: pager}]}\n"
+              "receivers: [{name: pager}, {name: chat, webhook_configs: [{url: '@RECEIVER@'}]}]\n")
+    done = check(f"forward: {{{forward}}}\n", "--strict", routes=routes)
+    assert done.returncode == 0, done.stdout
+    assert bool(re.search(r"fed.yml:8: .*does not select a typical alert.*\(note\)", done.stdout)) == has_note
+
+
 def test_an_ignored_group_wait_gets_a_note_until_the_setting_is_chosen(check):
     done = check(BY_ROUTES, "--strict", routes=NO_INHIBITIONS)
     assert done.returncode == 0
