@@ -18,7 +18,7 @@ def test_what_ends_soon_is_renewed_and_brought_to_its_node(tmp_path: Any) -> Non
 
     run("pki", "init", *pki, "--crl-days", "10")
     run("pki", "issue", "site", "fra1/e1", *pki, "--days", "10", "--out", str(tmp_path / "edge"))
-    run("pki", "issue", "global", "g1", *pki, "--days", "29", "--dns", "localhost", "--ip=::1")
+    run("pki", "issue", "global", "g1", *pki, "--days", "39", "--dns", "localhost", "--ip=::1")
     run("pki", "issue", "site", "fra1/e2", *pki)
     run("pki", "issue", "site", "ams1/e1", *pki, "--days", "5")
     run("pki", "revoke", "ams1/e1", *pki, "--crl-days", "10")
@@ -50,7 +50,8 @@ def test_what_ends_soon_is_renewed_and_brought_to_its_node(tmp_path: Any) -> Non
     assert sorted(log.read_text().splitlines()) == ["fra1/e1 fra1 e1", "fra1/e2 fra1 e2", "g1  g1"]  # e2 for the revocation list
     r = renew("exit 3", "--all")
     assert r.returncode == 0
-    assert r.stdout == "nothing to renew: the node certificates and the revocation list are valid for more than 30 days\n"
+    assert r.stdout == "nothing to renew: the node certificates and the revocation list are valid for more than 40 days\n"
+    assert "more than 30 days" in renew("exit 3", "--all", "--days=35").stdout
     assert run("pki", "renew", "user/ann", *pki).returncode == 0
     (tmp_path / "edge.pem").unlink()
     r = run("pki", "renew", "fra1/e1", "fra1/e2", *pki)

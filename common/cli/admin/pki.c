@@ -296,8 +296,8 @@ static const struct cli_option renew_options[] = {
      .help = "Renew all node certificates and the revocation list if they expire soon"},
     {.name = "within",
      .value = "N",
-     .help = "With --all, renew only files that expire within N days",
-     .fallback = "30"},
+     .help = "With --all, renew only files that expire within N days (default: 40, or 30 if "
+             "--days is at most 40)"},
     {.name = "days",
      .value = "N",
      .help = "Validity of the new certificates, in days",

@@ -18,6 +18,10 @@
 
 #define TERM_DAYS 90
 #define DAYS_MAX 3650
+/* The defaults of --within. Nodes raise an alarm 30 days before a file expires, so renewal starts
+ * earlier unless the new certificates would then be due immediately. */
+#define WITHIN_MS (40 * MS_PER_DAY)
+#define SHORT_TERM_WITHIN_MS (30 * MS_PER_DAY)
 
 struct renewal {
     const struct cli_args *args;
@@ -237,7 +241,10 @@ int cli_pki_renew(const struct cli_args *a)
 
     if (cli_on(a, "all") == (a->args_n > 0))
         return cli_fail("specify either certificate names or --all");
-    if (read_days(a, "within", &r.within_ms) != 0 || read_days(a, "days", &r.term_ms) != 0)
+    if (read_days(a, "days", &r.term_ms) != 0)
+        return 1;
+    r.within_ms = r.term_ms > WITHIN_MS ? WITHIN_MS : SHORT_TERM_WITHIN_MS;
+    if (cli_get(a, "within") != NULL && read_days(a, "within", &r.within_ms) != 0)
         return 1;
     if (r.term_ms <= r.within_ms && cli_on(a, "all"))
         return cli_fail("--days must be greater than --within; otherwise every run would renew all "

@@ -9,8 +9,8 @@ tocsin_packages: ""
 tocsin_archives: ""
 # The name of the deployment in its certificates. It is used only when the role creates the CA.
 tocsin_trust_domain: tocsin.internal
-# Renew the certificates and the revocation list if they expire within this number of days.
-tocsin_renew_days: 30
+# Renew the certificates and the revocation list if they expire within this number of days. The nodes raise an alarm at 30 days.
+tocsin_renew_days: 40
 # Stop the rollout if check-config prints a warning. Errors always stop it.
 tocsin_strict: false
 # Replace the files of a node that was configured by hand or has another CA.
