@@ -420,6 +420,28 @@ def write_bundle(path: Path, token: str, files: Files, others: Files) -> None:
     write(path, base64.b64encode(json.dumps(bundle).encode()))
 
 
+def compare_site(old: Files, new: Files) -> list[str]:
+    """Shows values only for the section "forward", because the others can contain secrets."""
+    before, after = (load("federation.yml", files.get("federation.yml", b"")) for files in (old, new))
+    was, now = (yaml.dump(document["forward"], Dumper=Dumper, default_flow_style=True, width=1 << 20).strip()
+                if document.get("forward") else "the default" for document in (before, after))
+    if not old:
+        return [f"there is no earlier rollout to compare with, and forward is {now}"]
+    changes = [f"forward changes from {was} to {now}" if key == "forward" else f"{key} changes in federation.yml"
+               for key in sorted(before | after) if before.get(key) != after.get(key)]
+    return changes + [f"{name} changes" for name in sorted(old | new)
+                      if name not in ("federation.yml", "ca.pem", "ca.crl", "node.pem", "node.key") and old.get(name) != new.get(name)]
+
+
+def compare_sites(previous: Path, clusters: dict[str, Files]) -> list[str]:
+    sites: dict[str, list[str]] = {}
+    for cluster in sorted(clusters.keys() - {"global"}):
+        site = cluster.removeprefix("sites/")
+        for change in compare_site(read_tree(previous / site, {}), clusters[cluster]):
+            sites.setdefault(change, []).append(site)
+    return [f"At {', '.join(names)}: {change}" for change, names in sites.items()]
+
+
 def find_packages(directory: Path) -> dict[str, dict[str, str]]:
     packages = {}
     for name in ("tocsin-edge", "tocsin-global", "tocsinctl"):
@@ -505,6 +527,8 @@ def render(module: AnsibleModule) -> dict[str, Any]:
         "archives": find_archives(directory / module.params["archives"]) if module.params["archives"] else {},
         "files_to_check": [f"{cluster}/{name}" for cluster, files in clusters.items() for name in sorted(files)
                            if name in CHECKED or name.endswith("/scenarios.yml")],
+        "changes_outside_plan": compare_sites(output.with_name("current-sites"), clusters) + [
+            f"{name} is marked as removed, and cannot log in or be paged. Cover their shifts." for name in deployment.people.removed],
         "urls": {node.host: f"https://{node.address}:9193" for node in nodes if node.is_global},
         "status_options": status_options + [f"--expect={node.site}/{node.name}" for node in nodes if not node.is_global],
     }

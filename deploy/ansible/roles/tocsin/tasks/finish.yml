@@ -6,15 +6,13 @@
   when: not ansible_check_mode
   environment: "{{ tocsin_ctl_environment }}"
   block:
-    - name: Remove the configuration of the previous rollout
-      ansible.builtin.file:
-        path: "{{ tocsin_root }}/.rollout/current"
-        state: absent
-      changed_when: false
-
     - name: Keep the configuration for the next plan
-      ansible.builtin.command:
-        cmd: cp -a next/files/global current
+      ansible.builtin.shell:
+        cmd: |
+          set -e
+          rm -rf current current-sites
+          cp -a next/files/global current
+          [ ! -d next/files/sites ] || cp -a next/files/sites current-sites
         chdir: "{{ tocsin_root }}/.rollout"
       changed_when: false
 

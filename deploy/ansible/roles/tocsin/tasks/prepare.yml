@@ -65,6 +65,16 @@
         - name: Show the plan
           vars:
             tocsin_plan: "{{ tocsin_plans.results | reject('skipped') | last }}"
+            tocsin_others: "{{ tocsin_rendered.changes_outside_plan }}"
+            tocsin_hidden: "{{ ['No changes to paging.'] if tocsin_others else [] }}"
           ansible.builtin.debug:
-            msg: "{{ tocsin_plan.stdout_lines + tocsin_plan.stderr_lines }}"
+            msg: "{{ tocsin_others + tocsin_plan.stdout_lines | reject('in', tocsin_hidden) | list + tocsin_plan.stderr_lines }}"
           failed_when: tocsin_plan.rc not in [0, 2]
+
+    # The health check finds the same problem, but only after every site has stopped paging.
+    - name: Stop if a site would not forward the alerts that must page
+      vars:
+        tocsin_notes: "{{ tocsin_check.stdout_lines | select('search', 'does not select a typical alert') | list }}"
+      ansible.builtin.fail:
+        msg: "{{ tocsin_notes | map('replace', ' (note)', '') | list + ['No node was changed.'] }}"
+      when: tocsin_notes | length > 0
