@@ -26,6 +26,7 @@ short_description: Install the files of a node, and reload or restart it
 description:
   - Verifies that the node has applied the files. If it has not, restores the previous files and fails.
   - Removes the files that an earlier run installed and the bundle no longer contains.
+  - Enables or disables the backup timer.
 """
 
 ETC = Path("/etc/tocsin")
@@ -80,16 +81,19 @@ def wait_until(condition: Callable[[], str], timeout_s: int) -> None:
         time.sleep(0.25)
 
 
+def systemctl(*arguments: str) -> bool:
+    try:
+        return subprocess.run(["systemctl", *arguments], capture_output=True, timeout=START_TIMEOUT_S, check=False).returncode == 0
+    except subprocess.TimeoutExpired:
+        return False
+
+
 class Service:
     def __init__(self, name: str, address: str, token: str) -> None:
         self.name, self.address, self.token = name, address, token
 
     def systemctl(self, command: str) -> bool:
-        try:
-            return subprocess.run(["systemctl", command, self.name], capture_output=True, timeout=START_TIMEOUT_S,
-                                  check=False).returncode == 0
-        except subprocess.TimeoutExpired:
-            return False
+        return systemctl(command, self.name)
 
     def get(self, path: str) -> tuple[int, str]:
         """The certificate is not verified, because the request stays on this host and the certificate is for another name."""
@@ -216,18 +220,33 @@ def restore(service: Service, previous: Files, command: str, was_running: bool) 
         return f'Returning to the previous files also failed: {error}. Run "journalctl -u {service.name}" on the node.'
 
 
+def schedule_backups(module: AnsibleModule) -> list[str]:
+    """Starts with a backup, because TocsinBackupOld does not fire for a node that has never had one."""
+    unit, wanted = f"tocsin-backup@{module.params['service']}", module.params["backups"]
+    if wanted is None or wanted == systemctl("is-enabled", f"{unit}.timer"):
+        return []
+    command = "enable" if wanted else "disable"
+    if not module.check_mode:
+        if wanted and not systemctl("start", unit):
+            raise Failure(f'the first backup failed; run "journalctl -u {unit}" on the node, or set "backups: false" in config/jobs.yml')
+        if not systemctl(command, "--now", f"{unit}.timer"):
+            raise Failure(f"systemctl {command} --now {unit}.timer failed")
+    return [f"{command} {unit}.timer"]
+
+
 def main() -> None:
     module = AnsibleModule(supports_check_mode=True, argument_spec={
         "service": {"type": "str", "required": True},
         "bundle": {"type": "str", "required": True, "no_log": True},
         "address": {"type": "str", "required": True},
         "overwrite": {"type": "bool", "default": False},
+        "backups": {"type": "bool"},
         "certificates_only": {"type": "bool", "default": False},
     })
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # Finish the change or its rollback even if the SSH connection is lost.
     os.umask(0o027)
     try:
-        changes = update(module)
+        changes = update(module) + schedule_backups(module)
         module.exit_json(changed=bool(changes), changes=changes)
     except (Failure, OSError) as error:
         module.fail_json(msg=f"{module.params['service']}: {error}")

@@ -442,6 +442,14 @@ def compare_sites(previous: Path, clusters: dict[str, Files]) -> list[str]:
     return [f"At {', '.join(names)}: {change}" for change, names in sites.items()]
 
 
+def read_jobs(path: Path, decrypted: Files) -> dict[str, bool | None]:
+    document = load(path.name, read(path, decrypted)) if path.exists() else {}
+    jobs = {name: pop_boolean(path.name, document, name) for name in ("renewal", "backups")}
+    for key in document:
+        raise Invalid(f"{path.name}: unknown key {key}; use renewal or backups")
+    return jobs
+
+
 def find_packages(directory: Path) -> dict[str, dict[str, str]]:
     packages = {}
     for name in ("tocsin-edge", "tocsin-global", "tocsinctl"):
@@ -529,6 +537,7 @@ def render(module: AnsibleModule) -> dict[str, Any]:
                            if name in CHECKED or name.endswith("/scenarios.yml")],
         "changes_outside_plan": compare_sites(output.with_name("current-sites"), clusters) + [
             f"{name} is marked as removed, and cannot log in or be paged. Cover their shifts." for name in deployment.people.removed],
+        "jobs": read_jobs(directory / "config/jobs.yml", decrypted),
         "urls": {node.host: f"https://{node.address}:9193" for node in nodes if node.is_global},
         "status_options": status_options + [f"--expect={node.site}/{node.name}" for node in nodes if not node.is_global],
     }

@@ -16,6 +16,17 @@
         chdir: "{{ tocsin_root }}/.rollout"
       changed_when: false
 
+    - name: Schedule the renewal of certificates, which requires cron (see config/jobs.yml)
+      ansible.builtin.cron:
+        name: Renew the tocsin certificates in {{ tocsin_root }}
+        hour: "10"
+        minute: "43"
+        job: "{{ tocsin_renewal_job }}"
+        state: "{{ 'present' if tocsin_rendered.jobs.renewal else 'absent' }}"
+      when: >-
+        tocsin_rendered.jobs.renewal or
+        (tocsin_rendered.jobs.renewal is false and lookup('ansible.builtin.pipe', 'command -v crontab || true') | length > 0)
+
     - name: Run status
       vars:
         # With --limit, ask a global node that took part in the rollout, because the others may be down.

@@ -26,6 +26,7 @@
     bundle: "{{ lookup('ansible.builtin.file', tocsin_next ~ '/bundles/' ~ inventory_hostname) }}"
     address: "{{ tocsin_local_address }}"
     overwrite: "{{ tocsin_overwrite }}"
+    backups: "{{ omit if tocsin_rendered.jobs.backups is none else tocsin_rendered.jobs.backups }}"
   register: tocsin_applied
 
 - name: Show the changes

@@ -51,7 +51,7 @@
     src: "{{ item | basename }}.j2"
     dest: "{{ tocsin_root }}/.rollout/starter/{{ item }}"
     mode: "0600"
-  loop: [people.yml, global/global.yml, edge/alertmanager.yml, edge/federation.yml]
+  loop: [people.yml, jobs.yml, global/global.yml, edge/alertmanager.yml, edge/federation.yml]
 
 - name: Keep the secrets out of Git
   ansible.builtin.copy:

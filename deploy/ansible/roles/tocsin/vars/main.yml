@@ -27,3 +27,13 @@ tocsin_decrypted: |-
   {% endfor %}
   {{ files }}
 tocsin_ctl_settings: "{{ lookup('ansible.builtin.env', 'XDG_CONFIG_HOME') or '~/.config' }}/tocsin"
+# The job uses absolute paths, because cron has its own PATH. In a crontab, an unescaped percent sign ends the command.
+tocsin_renewal_variables:
+  tocsin_directory: "{{ tocsin_root }}"
+  tocsin_ctl: "{{ lookup('ansible.builtin.pipe', 'command -v ' ~ tocsin_ctl | quote) }}"
+tocsin_renewal_command: >-
+  cd {{ tocsin_root | quote }} && mkdir -p .rollout &&
+  {{ lookup('ansible.builtin.pipe', 'command -v ansible-playbook') | quote }}
+  -i {{ ansible_inventory_sources | map('quote') | join(' -i ') }} -e {{ tocsin_renewal_variables | to_json | quote }}
+  {{ (role_path ~ '/../../renew.yml') | realpath | quote }} >.rollout/renew.log 2>&1
+tocsin_renewal_job: '{{ tocsin_renewal_command | replace("%", "\%") }}'
