@@ -148,10 +148,19 @@ class Service:
         return [line for line in lines if not re.search(r'level"?[=:]"?(info|debug)', line, re.IGNORECASE)][-10:]
 
 
+def trust_each_other(*ca_files: bytes) -> bool:
+    """Returns whether nodes with these versions of ca.pem can connect. The first CA in a file has issued the node's certificate."""
+    return all(own.partition(b"-----END")[0] in other for own in ca_files for other in ca_files)
+
+
 def check_ownership(wanted: Files, applied: dict[str, str]) -> None:
     """Protects a node that was configured by hand, or from a directory with another CA, against a starter configuration."""
+    installed_ca = read(ETC / "ca.pem")
+    if applied and installed_ca and not trust_each_other(installed_ca, wanted[ETC / "ca.pem"] or b""):
+        raise Failure("the node has another CA, so its files were not changed. If you are replacing the CA, roll out after each step. To "
+                      "replace the node's configuration anyway, add -e tocsin_overwrite=true")
     for path, content in wanted.items():
-        if (path == ETC / "ca.pem" or (not applied and path.parent == ETC)) and read(path) not in (None, content):
+        if not applied and path.parent == ETC and read(path) not in (None, content):
             raise Failure(f"{path} was not installed from this directory, so the node's files were not changed. To replace its "
                           "configuration, add -e tocsin_overwrite=true")
 

@@ -262,10 +262,14 @@ def expiry(item: Any, attribute: str) -> datetime:
 class Authority:
     """The CA directory, as described in docs/formats/pki.md."""
 
-    def __init__(self, directory: Path, tocsinctl: str) -> None:
-        self.directory, self.tocsinctl = directory, tocsinctl
+    def __init__(self, directory: Path, tocsinctl: str, others: list["Authority"]) -> None:
+        """The nodes also trust the other CAs, so that the CA can be replaced one node at a time."""
+        self.directory, self.tocsinctl, self.others = directory, tocsinctl, others
         header, *lines = (directory / "index.tsv").read_text().splitlines()
         self.trust_domain = header.split()[-1]
+        for other in others:
+            if other.trust_domain != self.trust_domain:
+                raise Invalid(f"{other.directory} has another trust domain; create it again with --trust-domain {self.trust_domain}")
         rows = [line.split("\t") for line in lines if not line.startswith("#")]
         self.valid = {int(row[0], 16): row[2].split("/", 3)[3] for row in rows
                       if row[1] == "valid" and datetime.fromisoformat(row[4]) > datetime.now(UTC)}
@@ -297,16 +301,20 @@ class Authority:
         if expiry(x509.load_pem_x509_crl((self.directory / "ca.crl").read_bytes()), "next_update") <= deadline:
             self.pki("crl")
             issued.append("ca.crl")
-        return issued
+        return issued + [f"{other.directory.name}/{name}" for other in self.others for name in other.update([], days)]
 
     def strangers(self, nodes: list[Node]) -> list[str]:
         """Returns the nodes that have a valid certificate but are not in the inventory, named as "pki revoke" expects."""
         others = set(self.valid.values()) - {node.identity for node in nodes}
         return sorted(re.sub(r"^site/(.*)/edge/", r"\1/", name) for name in others if re.match(r"global/|site/[^/]+/edge/", name))
 
+    def trusted(self, name: str) -> bytes:
+        """Joins the files of all trusted CAs. The tocsin_node module expects the issuing CA to come first."""
+        return b"".join(read(authority.directory / name, {}) for authority in (self, *self.others))
+
     def files(self, node: Node) -> Files:
-        sources = {"ca.pem": "ca.pem", "ca.crl": "ca.crl", "node.pem": f"{node.certificate}.pem", "node.key": f"{node.certificate}.key"}
-        return {name: read(self.directory / source, {}) for name, source in sources.items()}
+        return ({name: self.trusted(name) for name in ("ca.pem", "ca.crl")}
+                | {f"node.{kind}": read(self.directory / f"{node.certificate}.{kind}", {}) for kind in ("pem", "key")})
 
 
 # ---- the files of a node ----
@@ -491,7 +499,9 @@ def render(module: AnsibleModule) -> dict[str, Any]:
         if not (secrets / name).exists():  # New secrets would disconnect the nodes that still have the old ones.
             raise Invalid(f"{secrets / name} is missing; restore the secrets directory from your backup")
     token = read(secrets / "rollout.token", {}).decode().strip()
-    authority = Authority(secrets / "pki", module.params["tocsinctl"])
+    tocsinctl = module.params["tocsinctl"]
+    authority = Authority(secrets / "pki", tocsinctl, [Authority(path, tocsinctl, []) for path in sorted(secrets.glob("trusted/[!.]*"))])
+    write(secrets / "trusted.pem", authority.trusted("ca.pem"))
     issued = authority.update(nodes, module.params["renew_days"])
     for name in authority.strangers(nodes):
         module.warn(f"{name} is not in the inventory but has a valid certificate. If you retired the node, run "
@@ -527,7 +537,7 @@ def render(module: AnsibleModule) -> dict[str, Any]:
 
     status_options = ["--token-file", str(secrets / "rollout.token")]
     if load("web.yml", clusters["global"]["web.yml"])["tls_server_config"] == {"cert_file": "node.pem", "key_file": "node.key"}:
-        status_options += ["--ca", str(secrets / "pki/ca.pem")]
+        status_options += ["--ca", str(secrets / "trusted.pem")]
     return {
         "changed": bool(issued),
         "issued": issued,
