@@ -1,6 +1,7 @@
 ---
 - name: Install the packages
   when: tocsin_rendered.packages | length > 0
+  tags: [install]
   vars:
     tocsin_debs: "{{ [tocsin_service, 'tocsinctl'] | map('extract', tocsin_rendered.packages) | list }}"
   block:
@@ -17,7 +18,10 @@
       when: tocsin_installed is changed and not ansible_check_mode
 
 - name: Install the release archive
-  ansible.builtin.include_tasks: archive.yml
+  ansible.builtin.include_tasks:
+    file: archive.yml
+    apply: {tags: [install]}
+  tags: [install]
   when: tocsin_rendered.archives | length > 0
 
 - name: Apply the configuration
