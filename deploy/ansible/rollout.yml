@@ -11,6 +11,25 @@
         name: tocsin
         tasks_from: prepare
 
+# A new global node raises TocsinEditsNotSynchronized if it has to wait for its first peer.
+- name: Start the global nodes of a new deployment together
+  hosts: tocsin_global
+  gather_facts: false
+  become: true
+  max_fail_percentage: 0
+  tasks:
+    - name: Look for an earlier installation
+      ansible.builtin.stat:
+        path: /etc/tocsin
+      register: tocsin_earlier
+      ignore_unreachable: true # The next play stops at this host.
+      when: tocsin_rendered.is_first_rollout and not ansible_check_mode
+
+    - name: Install and start the node
+      ansible.builtin.include_role:
+        name: tocsin
+      when: not tocsin_earlier.stat.exists | default(true)
+
 - name: Update the nodes, starting with the global tier
   hosts: tocsin_global:tocsin_edge
   gather_facts: false

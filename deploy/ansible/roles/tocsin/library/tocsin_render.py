@@ -547,6 +547,7 @@ def render(module: AnsibleModule) -> dict[str, Any]:
                            if name in CHECKED or name.endswith("/scenarios.yml")],
         "changes_outside_plan": compare_sites(output.with_name("current-sites"), clusters) + [
             f"{name} is marked as removed, and cannot log in or be paged. Cover their shifts." for name in deployment.people.removed],
+        "is_first_rollout": not output.with_name("current").exists(),
         "jobs": read_jobs(directory / "config/jobs.yml", decrypted),
         "urls": {node.host: f"https://{node.address}:9193" for node in nodes if node.is_global},
         "status_options": status_options + [f"--expect={node.site}/{node.name}" for node in nodes if not node.is_global],
