@@ -1,8 +1,12 @@
-# test_packages.py, test_ansible.py and test_archives.py install tocsin on minimal Debian systems, and only run with TOCSIN_LONG=1. The
-# other tests check the installed files, the files that the Ansible role renders and the checks of the archive build.
-foreach(stem IN ITEMS installed packages ansible ansible_files archives archive_checks)
+# test_packages.py, test_ansible.py, test_ansible_months.py and test_archives.py install tocsin on minimal Debian systems, and only run
+# with TOCSIN_LONG=1. The other tests check the installed files, the files that the Ansible role renders and the archive build's checks.
+foreach(stem IN ITEMS installed packages ansible ansible_months ansible_files archives archive_checks)
     add_test(NAME system_${stem}
         COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_${stem}.py)
     set_tests_properties(system_${stem} PROPERTIES LABELS system TIMEOUT 7200 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 endforeach()
-set_tests_properties(system_packages system_ansible system_archives PROPERTIES RESOURCE_LOCK drill)
+set_tests_properties(system_packages system_ansible system_ansible_months system_archives PROPERTIES RESOURCE_LOCK drill)
+
+add_library(host_clock SHARED ../system/long_periods/clock_shift.c time_from_clock.c)
+target_compile_definitions(host_clock PRIVATE _GNU_SOURCE)
+target_compile_options(host_clock PRIVATE -Wall -Wextra -Wshadow -fno-sanitize=all)

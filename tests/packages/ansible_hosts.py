@@ -5,6 +5,8 @@ To try the setup guide by hand, run this file as root. It prints how to enter th
 
 usage: tests/packages/ansible_hosts.py PACKAGE-DIRECTORY"""
 import contextlib
+import email
+import email.policy
 import os
 import re
 import shlex
@@ -15,12 +17,14 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.normpath(os.path.join(HERE, path)) for path in ("../../deploy/lib", "../system")]
 
+import smtp_server
 from cluster import Receiver, wait_for
 from hosts import ENVIRONMENT, FOLDER, Machine, Tree, bare_system, debs, needs, netns
 
 NODES = ["g1", "g2", "g3", "e1.fra1", "e2.fra1", "e1.ams1", "e2.ams1"]
 SPARES = ["g4", "e1.nyc1", "e2.nyc1"]
 WEBHOOK = f"http://{netns.HUB}:8080/pages"
+MAIL_SERVER = "smtp.example.org"
 
 
 class Hosts:
@@ -33,8 +37,13 @@ class Hosts:
                      *needs(packages) - {"tocsin-edge", "tocsin-global"})
         node.run("ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519; cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys\n"
                  "echo \"* $(cat /etc/ssh/ssh_host_ed25519_key.pub)\" >/root/.ssh/known_hosts")
+        self.mails, self.certificate = [], smtp_server.make_certificate(FOLDER, f"DNS:{MAIL_SERVER}")
+        shutil.copy(self.certificate[0], node.path("/usr/local/share/ca-certificates/smtp.crt"))
+        node.run("update-ca-certificates")
         control = Tree(self.trees, "ansible-control", node.layers)
-        control.install("--no-install-recommends", "ansible-core", "cron", "curl", "nano")
+        control.install("--no-install-recommends", "ansible-core", "cron", "curl", "nano", "prometheus")
+        control.run("systemctl disable prometheus; mkdir -p /etc/ansible")
+        control.write("/etc/ansible/ansible.cfg", "[defaults]\ninternal_poll_interval = 0.02\n")  # The default wastes CPU time.
         os.mkdir(control.path("/srv/packages"))
         for package in debs(packages):
             shutil.copy(package, control.path("/srv/packages"))
@@ -45,11 +54,12 @@ class Hosts:
             self.net = stack.enter_context(netns.Net(self.layers))
             with self.net.inside():
                 self.receiver = Receiver(8080, os.path.join(FOLDER, "ansible-pages.jsonl"), host=netns.HUB)
+                stack.callback(smtp_server.Server(self.receive_mail, certificate=self.certificate, listen=(netns.HUB, 587)).close)
             stack.callback(self.receiver.close)
             addresses = "".join(f"{self.net.address(name)} {name}.example.org\n" for name in self.layers)
             for name, layers in self.layers.items():
                 machine = self.machines[name] = Machine(self.trees, name, layers)
-                machine.write("/etc/hosts", f"127.0.0.1 localhost\n{addresses}")
+                machine.write("/etc/hosts", f"127.0.0.1 localhost\n{netns.HUB} {MAIL_SERVER}\n{addresses}")
                 machine.write("/etc/hostname", f"{name.replace('.', '-')}\n")
                 machine.run(": >/etc/apt/sources.list; : >/etc/resolv.conf; : >/etc/machine-id")
                 machine.boot(os.path.join(netns.FOLDER, self.net.namespace(name)))
@@ -61,6 +71,12 @@ class Hosts:
 
     def __exit__(self, *error):
         self.stack.close()
+
+    def receive_mail(self, _kind, _sender, envelope, message):
+        mail = email.message_from_bytes(message, policy=email.policy.default)
+        print(f"Email to {envelope.get('to')}: {mail['Subject']}", flush=True)
+        self.mails.append(mail)
+        return (200,)
 
     def wait(self):
         """Keeps the hosts running until this process is interrupted or terminated."""

@@ -119,6 +119,8 @@ def systemd_cgroups():
 class Machine(Tree):
     """One that systemd has booted, by systemd-nspawn; its network leads nowhere."""
 
+    settings = ()  # Additional environment variables for commands, as NAME=VALUE.
+
     def boot(self, network=None):
         """network is the path of a network namespace to join."""
         for path in ("dev/pts", "dev", "sys", "proc"):  # it mounts its own
@@ -151,7 +153,7 @@ class Machine(Tree):
     def command(self, script):
         if not hasattr(self, "nspawn"):
             return super().command(script)
-        return ["nsenter", "--target", self.init, "--all", "sh", "-ec", script]
+        return ["nsenter", "--target", self.init, "--all", "env", *self.settings, "sh", "-ec", script]
 
     def power_off(self):
         self.run("systemctl poweroff")

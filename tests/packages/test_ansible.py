@@ -3,41 +3,37 @@
 They have the same requirements as test_packages.py. With KEEP_HOSTS=1, the hosts keep running afterward."""
 import os
 import re
-import time
 
 import pytest
 import yaml
-from ansible_hosts import NODES, WEBHOOK, Hosts
+from ansible_guide import (
+    DIRECTORY,
+    PATIENCE_S,
+    SITES,
+    assert_pages,
+    connect_prometheus,
+    guide,
+    incident_titles,
+    install,
+    on_nodes,
+    run,
+    wait_for_page,
+    wait_until_healthy,
+)
+from ansible_hosts import NODES, Hosts
 from cluster import wait_for
-from hosts import ROOT, bare_system, blocks, package
+from hosts import ROOT, bare_system, package
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 runs the Ansible role against containers")
-DIRECTORY = "/srv/paging"
-PATIENCE_S = 180
-
-
-def guide(name, heading, language="sh"):
-    return blocks(name, heading, language)
-
-
 PREVIEW, ROLLOUT = guide("rollout.md", "Preview and apply a change")[0].splitlines()
 
 
 @pytest.fixture(scope="module")
 def hosts():
     with Hosts(bare_system(), package("PACKAGES", ROOT, "HEAD")) as started:
-        started.control.run(f"mkdir {DIRECTORY}")
         yield started
         if os.environ.get("KEEP_HOSTS") == "1":
             started.wait()
-
-
-def run(hosts, script, fails=False):
-    started = time.monotonic()
-    status, output = hosts.control.run(f"cd {DIRECTORY}\n{script}", check=False, typed="y\n")
-    print(f"exit status {status} after {time.monotonic() - started:.2f} s")
-    assert (status != 0) == fails, output
-    return output
 
 
 def edit(hosts, name, old, new):
@@ -48,7 +44,7 @@ def edit(hosts, name, old, new):
 
 def recap(output):
     """Returns the number of changes for each host that the playbook has tried."""
-    rows = re.findall(r"^(\S+)\.example\.org +: ok=\d+ +changed=(\d+)", output, re.MULTILINE)
+    rows = re.findall(r"^(\S+)\.example\.org +: (?!ok=0 .*unreachable=0 +failed=0)ok=\d+ +changed=(\d+)", output, re.MULTILINE)
     assert rows
     return {host: int(count) for host, count in rows}
 
@@ -57,54 +53,25 @@ def changed_hosts(output):
     return {host for host, count in recap(output).items() if count}
 
 
-def on_nodes(hosts, script, nodes=NODES):
-    return {node: hosts.machines[node].run(script).strip() for node in nodes}
-
-
 def processes(hosts):
-    return on_nodes(hosts, "systemctl show --value -p MainPID 'tocsin-*.service'")
+    return on_nodes(hosts, "systemctl show --value -p MainPID tocsin-edge tocsin-global | sort -n | tail -n 1")
 
 
 def files(hosts):
     return on_nodes(hosts, "find /etc/tocsin /etc/default/tocsin-* -type f | sort | xargs sha256sum | sha256sum")
 
 
-def wait_for_page(hosts, name):
-    def pages():
-        return [page for page in hosts.receiver.pages() if page["body"]["status"] == "firing" and name in str(page["body"])]
-
-    assert len(wait_for(f"the page for {name}", PATIENCE_S, pages)) == 1
-
-
-def assert_pages(hosts, name, site="fra1"):
-    run(hosts, f"tocsinctl --alertmanager.url=http://e1.{site}.example.org:9093 alert add alertname={name} severity=critical")
-    wait_for_page(hosts, name)
-    run(hosts, f"tocsinctl incidents ack --yes alertname={name}")
-
-
-def test_five_commands_lead_to_a_page(hosts):
-    headings = ("Prepare the admin machine", "List the hosts", "Install and start the nodes", "Send a test page")
-    commands = [line for heading in headings for line in guide("setup.md", heading)[0].splitlines()]
-    assert len(commands) == 5
-    editor = f"editor() {{ sed -i -e '/^ *\\(team_\\)\\?email:/d' -e 's|^\\( *\\)smtp:.*|\\1webhook: {WEBHOOK}|' \"$1\"; }}\n"
-    for command in commands:
-        run(hosts, editor + command)
+def test_the_setup_guide_leads_to_a_page_and_a_healthy_status(hosts):
+    assert "Site ams1 has never received an alert" in install(hosts)
+    for site in SITES:
+        connect_prometheus(hosts, site)
+    send, acknowledge = guide("setup.md", "Send a test page")
+    run(hosts, send)
     wait_for_page(hosts, "TestPage")
-    run(hosts, guide("setup.md", "Send a test page")[1])
+    run(hosts, acknowledge)
+    wait_until_healthy(hosts)
+    assert incident_titles(hosts) == ["TestPage"]
     assert set(on_nodes(hosts, "find /etc /var /root /tmp -name ca.key").values()) == {""}
-
-
-def send_watchdog(hosts, site):
-    run(hosts, f"tocsinctl --alertmanager.url=http://e1.{site}.example.org:9093 alert add alertname=Watchdog")
-
-
-def test_status_is_ok(hosts):
-    """The hosts have no Prometheus, so one heartbeat has to last for the remaining tests."""
-    edit(hosts, "config/edge/federation.yml", "every: 10m", "every: 1d")
-    assert "Site ams1 has never received an alert" in run(hosts, ROLLOUT)
-    for site in ("ams1", "fra1"):
-        send_watchdog(hosts, site)
-    wait_for("the status to be OK", PATIENCE_S, lambda: hosts.control.run("tocsinctl status", check=False)[0] == 0, every=5)
 
 
 def test_a_second_run_changes_nothing_and_prints_no_secret(hosts):
@@ -124,6 +91,14 @@ def test_a_broken_file_stops_the_rollout_before_any_node_changes(hosts):
     edit(hosts, "config/global/global.yml", "primary: nobody", "primary: sre-oncall")
     assert (processes(hosts), files(hosts)) == before
     assert_pages(hosts, "AfterBrokenFile")
+
+
+def test_a_misspelled_forward_matcher_reaches_no_site(hosts):
+    before = files(hosts)
+    edit(hosts, "config/edge/federation.yml", '"critical"', '"critcal"')
+    output = run(hosts, ROLLOUT, fails=True)
+    edit(hosts, "config/edge/federation.yml", '"critcal"', '"critical"')
+    assert re.search("At ams1, fra1: forward changes .*critcal", output) and files(hosts) == before
 
 
 @pytest.mark.parametrize(("name", "old", "new", "reason"), [
@@ -155,16 +130,16 @@ def test_an_unreachable_host_stops_a_rollout_but_not_a_renewal(hosts):
     assert set(recap(rollout)) == {"g1", "g2"} and "ok: [e2.ams1.example.org]" in renewal
 
 
-def test_a_person_is_removed_with_one_edit(hosts):
+def test_a_person_is_removed_in_an_emergency_and_then_deleted(hosts):
     def mentions():
-        return {node for node, found in on_nodes(hosts, "grep -rlw bob /etc/tocsin || true").items() if found}
+        return {node for node, found in on_nodes(hosts, "grep -rlw '^[^#]*bob' /etc/tocsin || true").items() if found}
 
     def login_statuses():
         urls = "https://bob:sesame@g3.example.org:9193/api/v1/incidents http://bob:local@e2.ams1.example.org:9093/api/v2/alerts"
         return run(hosts, f"for url in {urls}; do curl -s --cacert secrets/pki/ca.pem -o /dev/null "
                           "-w '%{http_code} ' $url; done").split()
 
-    entry = guide("onboarding.md", "Onboard someone who joins", "text")[0].replace("receiver: email", "receiver: webhook")
+    entry = guide("onboarding.md", "Onboard someone who joins", "text")[0]
     entry = re.sub(r"(?m)^(?=.)", "  ", entry).replace("$2y$10$…", run(hosts, "echo sesame | tocsinctl hash-password").strip())
     edge_login = f"    edge_password_hash: {run(hosts, 'echo local | tocsinctl hash-password').strip()}\n"
     entry += edge_login
@@ -173,13 +148,24 @@ def test_a_person_is_removed_with_one_edit(hosts):
     edit(hosts, "config/people.yml", people, people + entry)
     run(hosts, "mkdir -p config/sites/ams1/extra; echo x >config/sites/ams1/extra/file\n"
                "echo 'access: {roles: {people(admins): admin}}' >config/sites/ams1/web.yml")
+    run(hosts, "echo '      basic_auth: {username: alice, password: local}' >>/srv/prometheus-ams1/prometheus.yml\n"
+               "systemctl kill --signal=HUP prometheus-ams1")
+    rotation = 'users: ["alice"]', "users: [alice, bob]\n        joins: {bob: 2100-01-04}"
+    edit(hosts, "config/global/global.yml", *rotation)
     run(hosts, ROLLOUT)
     assert mentions() == set(NODES) and login_statuses() == ["200", "200"]
 
     before = processes(hosts)
-    edit(hosts, "config/people.yml", entry, "")
+    emergency = "people.md", "Remove someone in an emergency"
+    removed = f"{entry}    {guide(*emergency, 'text')[0]}"
+    edit(hosts, "config/people.yml", entry, removed)
+    assert "bob is marked as removed" in run(hosts, guide(*emergency)[0])
+    assert mentions() == {"g1", "g2", "g3"} and login_statuses() == ["401", "401"]
+
+    edit(hosts, "config/people.yml", removed, "")
+    edit(hosts, "config/global/global.yml", *reversed(rotation))
     preview = run(hosts, PREVIEW)
-    assert "This change affects paging" in preview and "reload tocsin-edge" in preview and mentions() == set(NODES)
+    assert "This change affects paging" in preview and "reload tocsin-global" in preview and mentions() == {"g1", "g2", "g3"}
     run(hosts, ROLLOUT)
     assert mentions() == set() and login_statuses() == ["401", "401"] and processes(hosts) == before
 
@@ -192,14 +178,40 @@ def test_removed_files_are_removed_from_the_nodes(hosts):
     assert edge.run("ls /etc/tocsin").split() == ["alertmanager.yml", "ca.crl", "ca.pem", "federation.yml", "node.key", "node.pem", "own"]
 
 
+def test_the_ca_is_replaced_while_tocsinctl_works(hosts):
+    before, old = processes(hosts), hosts.machines["g1"].read("/etc/tocsin/ca.pem")
+    for step in guide("tls.md", "Replace the CA"):
+        run(hosts, step)
+        wait_until_healthy(hosts)
+    new = hosts.control.read(f"{DIRECTORY}/secrets/pki/ca.pem")
+    assert new != old and set(on_nodes(hosts, "cat /etc/tocsin/ca.pem").values()) == {new.strip()} and processes(hosts) == before
+    assert_pages(hosts, "NewAuthority")
+
+
+def test_a_node_is_restored_from_only_its_backup(hosts):
+    edge, peer = hosts.machines["e1.fra1"], hosts.machines["e2.fra1"]
+    run(hosts, "tocsinctl silence add alertname=Restored --comment=backup")
+    edge.run('systemctl start tocsin-backup@tocsin-edge; cp "$(ls -t /var/backups/tocsin-edge/* | head -n 1)" /srv/backup\n'
+             "apt-get purge -qq -y tocsin-edge tocsinctl; rm -rf /etc/tocsin /etc/default/tocsin-* /var/*/tocsin-edge")
+    prepare, restore, start = guide("backup.md", "Restore on a new machine")
+    run(hosts, prepare)
+    edge.run(restore.replace("FILE", "/srv/backup"))
+    peer.run("systemctl stop tocsin-edge")  # The silence must come from the backup.
+    run(hosts, start)
+    assert "Restored" in run(hosts, "tocsinctl silence query")
+    peer.run("systemctl start tocsin-edge")
+    edge.run("systemctl is-active tocsin-backup@tocsin-edge.timer")
+    wait_until_healthy(hosts)
+
+
 def test_a_site_is_added_in_the_inventory(hosts):
     before = processes(hosts), files(hosts)
     last = "    e2.ams1.example.org: {tocsin_site: ams1}\n"
     edit(hosts, "inventory.yml", last, last + re.sub(r"(?m)^(?=.)", "    ", guide("lifecycle.md", "Add a site", "text")[0]))
     run(hosts, ROLLOUT)
     assert (processes(hosts), files(hosts)) == before
+    connect_prometheus(hosts, "nyc1")
     assert_pages(hosts, "NewSite", "nyc1")
-    send_watchdog(hosts, "nyc1")
 
 
 def test_certificates_are_renewed_without_a_restart_or_other_changes(hosts):
@@ -241,4 +253,4 @@ def test_a_removed_edge_is_revoked(hosts):
     new = hosts.control.read(f"{DIRECTORY}/secrets/pki/ca.crl")
     assert new != old and set(on_nodes(hosts, "cat /etc/tocsin/ca.crl").values()) == {new.strip()}
     wait_for("the retirement", PATIENCE_S, lambda: hosts.control.run("tocsinctl sites retire nyc1/e2", check=False)[0] == 0, every=5)
-    wait_for("the status to be OK", PATIENCE_S, lambda: hosts.control.run("tocsinctl status", check=False)[0] == 0, every=5)
+    wait_until_healthy(hosts)

@@ -5,6 +5,7 @@ import os
 import random
 import re
 import shlex
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -78,12 +79,36 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
     assert EDGE_HASH not in "".join(path.read_text() for path in (rendered / "global").iterdir())
 
 
+def bundle(directory, host):
+    files = json.loads(base64.b64decode((directory / ".rollout/next/bundles" / host).read_text()))["files"]
+    return {name: base64.b64decode(content) for name, content in files.items()}
+
+
+def check_later_changes(directory, hosts):
+    """Makes several unrelated changes together, because each run of Ansible takes seconds."""
+    config, rendered = directory / "config", directory / ".rollout/next/files"
+    shutil.copytree(rendered / "global", directory / ".rollout/current")
+    shutil.copytree(rendered / "sites", directory / ".rollout/current-sites")
+    replace(config / "edge/federation.yml", '"critical"', '"critcal"')
+    (config / "jobs.yml").unlink()
+    (directory / "secrets/trusted").mkdir()
+    subprocess.run([TOCSINCTL, "pki", "init", "--dir=secrets/trusted/new", "--trust-domain=tocsin.internal"], cwd=directory, check=True)
+
+    status, output = prepare(directory, "--vault-password-file=vault.password", "--check")
+    shown = output[output.index("Show the plan"):]
+    assert status != 0 and "does not select a typical alert" in shown
+    assert re.search("At fra1: forward changes from .*critical.* to .*critcal", shown) and "No changes to paging" not in shown
+    assert '"backups": null' in output and '"renewal": null' in output
+    both = b"".join((directory / "secrets" / name / "ca.pem").read_bytes() for name in ("pki", "trusted/new"))
+    assert {bundle(directory, host)["/etc/tocsin/ca.pem"] for host in hosts} == {both, (directory / "secrets/trusted.pem").read_bytes()}
+
+
 def start_node(directory, host):
     """Installs a node's files under another root, and runs the node with their flags at its own loopback address."""
     root, binary = directory / "hosts" / host, "tocsin-global" if host.endswith(".1") else "tocsin-edge"
-    for name, content in json.loads(base64.b64decode((directory / ".rollout/next/bundles" / host).read_text()))["files"].items():
+    for name, content in bundle(directory, host).items():
         (root / name[1:]).parent.mkdir(parents=True, exist_ok=True)
-        (root / name[1:]).write_bytes(base64.b64decode(content).replace(b"/etc/tocsin", bytes(root / "etc/tocsin")))
+        (root / name[1:]).write_bytes(content.replace(b"/etc/tocsin", bytes(root / "etc/tocsin")))
     flags = re.findall(r'--[^\s"]+', (root / "etc/default" / binary).read_text())
     if binary == "tocsin-global":
         flags += ["--config.file=global.yml", f"--web.listen-address={host}:9193", f"--federation.listen-address={host}:9195"]
@@ -101,6 +126,9 @@ def test_encrypted_secrets_are_decrypted_and_the_deployment_is_healthy(tmp_path)
         "tocsin_global": {"hosts": {hosts[0]: {"tocsin_name": "g1"}}},
         "tocsin_edge": {"hosts": {hosts[1]: {"tocsin_name": "e1", "tocsin_site": "fra1"}}}}))
     assert prepare(tmp_path)[0] == 0
+    assert yaml.safe_load((config / "jobs.yml").read_text()) == {"renewal": True, "backups": True}
+    leaver = f"  - {{name: leaver, groups: [sre, admins], password_hash: {EDGE_HASH}, notify: [{{receiver: webhook}}], removed: true}}\n"
+    (config / "people.yml").write_text((config / "people.yml").read_text() + leaver)
 
     key = (tmp_path / "secrets/cluster.key").read_text()
     replace(config / "global/global.yml", f'url: "http://{network}.3/"', "url_file: /etc/tocsin/pager.url")
@@ -119,6 +147,7 @@ def test_encrypted_secrets_are_decrypted_and_the_deployment_is_healthy(tmp_path)
     rendered = tmp_path / ".rollout/next/files"
     assert status == 0
     assert ((rendered / "global/pager.url").read_text(), (rendered / "global/cluster.key").read_text()) == (url, key)
+    assert [name for host in hosts for name, text in bundle(tmp_path, host).items() if b"leaver" in text] == ["/etc/tocsin/global.yml"]
     assert "s3cret" not in output and base64.b64encode(url.encode()).decode() not in output
 
     def ctl(command):
@@ -133,6 +162,7 @@ def test_encrypted_secrets_are_decrypted_and_the_deployment_is_healthy(tmp_path)
         ctl("maintenance add site=fra1 --duration=2h --comment=upgrade")
         wait_for("the silence at the edge", 60, lambda: "upgrade" in ctl("silence query"))
         wait_for("a healthy status", 90, lambda: re.match(r"(?s)OK: .*at 1 of 1 sites.*maintenance window for site fra1", ctl("status")))
+        check_later_changes(tmp_path, hosts)
     finally:
         for process in processes:
             process.terminate()

@@ -16,11 +16,11 @@ COMMAND_MAX, TEXT_MAX = 512, 1000  # RFC 5321 §4.5.3.1, CR LF included
 PATH = r"<((?:\"(?:[^\"\\\x00-\x1f]|\\[^\x00-\x1f])*\"|[^<>\"\s]+)@[^<>@\s]+)>"
 
 
-def make_certificate(folder):
-    """(certificate, key) of 127.0.0.1, signed by itself."""
+def make_certificate(folder, name=f"IP:{HOST}"):
+    """Returns the paths of a self-signed certificate and its key."""
     cert, key = os.path.join(folder, "smtp.pem"), os.path.join(folder, "smtp.key")
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj",
-                    "/CN=mail", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", cert], check=True,
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "365", "-subj",
+                    "/CN=mail", "-addext", f"subjectAltName={name}", "-keyout", key, "-out", cert], check=True,
                    capture_output=True)
     return cert, key
 
@@ -189,14 +189,14 @@ class Server(socketserver.ThreadingTCPServer):
     byte; None: there is no TLS."""
     daemon_threads, allow_reuse_address = True, True
 
-    def __init__(self, take, users=None, mechanisms=("PLAIN", "LOGIN", "CRAM-MD5"), certificate=None, implicit_tls=False):
+    def __init__(self, take, users=None, mechanisms=("PLAIN", "LOGIN", "CRAM-MD5"), certificate=None, implicit_tls=False, listen=(HOST, 0)):
         self.take, self.users, self.mechanisms, self.implicit_tls = take, users, mechanisms, implicit_tls
         self.context, self.complaints = None, []
         if certificate:
             self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             self.context.load_cert_chain(*certificate)
-        super().__init__((HOST, 0), Session)
-        self.address = f"{HOST}:{self.server_address[1]}"
+        super().__init__(listen, Session)
+        self.address = f"{listen[0]}:{self.server_address[1]}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def complain(self, text):
