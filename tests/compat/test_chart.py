@@ -173,6 +173,8 @@ def test_schema_errors_are_found(schema_errors):
     ({"edge.replica": "3"}, "replica"),
     ({"edge.replicas": "0"}, "minimum"),
     ({"edge.antiAffinity": '"hard"'}, "antiAffinity"),
+    ({"edge.affinity.nodeAfinity": "{}"}, "nodeAfinity"),
+    ({"edge.serviceAccount.annotations.role": '"pager"'}, "requires create: true"),
     ({"edge.site": '"fra1"'}, "federation.trustDomain is required"),
     ({"edge.site": '"fra1"', "federation.trustDomain": '"example.org"'}, "there are no global nodes"),
     ({"serviceMonitor.edgeToken": '{"name": "a", "key": "b"}', "serviceMonitor.edgeAuth.username.name": '"a"'}, "are both set"),
@@ -555,6 +557,21 @@ def test_digests_and_security_contexts_apply_to_one_tier(large):
     assert "@" not in default["containers"][0]["image"]
     assert {"runAsGroup": None} | edge["securityContext"] == default["securityContext"] | {"runAsUser": 1000, "runAsGroup": None}
     assert edge["containers"][0]["securityContext"] == default["containers"][0]["securityContext"] | {"privileged": False}
+
+
+def test_a_service_account_is_created_or_named(large):
+    edge, (account,) = named(large, "StatefulSet", "tocsin-edge")["spec"]["template"]["spec"], large.of("ServiceAccount")
+    assert "eks.amazonaws.com/role-arn" in account["metadata"]["annotations"]
+    assert [(pod["serviceAccountName"], pod["automountServiceAccountToken"]) for pod in (edge, global_pod(large))] == [
+        (account["metadata"]["name"], False), ("paging", True)]
+
+
+def test_affinity_and_environment_are_added_to_those_of_the_chart(large):
+    spec, values = named(large, "StatefulSet", "tocsin-edge")["spec"], yaml.safe_load(read(CHART, "ci/large-values.yaml"))["edge"]
+    values["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"].append(
+        {"topologyKey": "kubernetes.io/hostname", "labelSelector": spec["selector"]})
+    assert spec["template"]["spec"]["affinity"] == values["affinity"]
+    assert spec["template"]["spec"]["containers"][0]["envFrom"] == values["envFrom"]
 
 
 def test_dashboards_and_extra_objects_are_installed_unchanged(large):

@@ -54,6 +54,8 @@ edge:
   persistence: {enabled: true, size: 4Gi, storageClass: "", annotations: {}}
   # Whether the pods are scheduled on different machines. One of: preferred, required, none.
   antiAffinity: preferred
+  # Affinity rules of the pods. They apply in addition to antiAffinity.
+  affinity: {}
   terminationGracePeriodSeconds: 30
   # With several replicas, how long a new pod runs before it is ready, so that clients learn its address before the next pod stops.
   # The default covers a DNS cache of 30 seconds plus the 30-second refresh interval of Prometheus.
@@ -70,6 +72,9 @@ edge:
   priorityClassName: ""
   podAnnotations: {}
   podLabels: {}
+  # Service account of the pods, for example for an AWS role. Set create to true, or name an existing account.
+  # tocsin does not use the Kubernetes API, so set automount only if an injected sidecar needs the account's token.
+  serviceAccount: {create: false, name: "", annotations: {}, automount: false}
   # Security contexts of the pod and the container. Set a key to null to remove it, for example if your platform assigns the IDs.
   podSecurityContext:
     runAsNonRoot: true
@@ -80,6 +85,7 @@ edge:
     seccompProfile: {type: RuntimeDefault}
   securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
   env: []
+  envFrom: []
   volumes: []
   volumeMounts: []
 
@@ -116,6 +122,7 @@ globalNode:
   resources: {requests: {cpu: 100m, memory: 1Gi}}
   persistence: {enabled: true, size: 8Gi, storageClass: "", annotations: {}}
   antiAffinity: preferred
+  affinity: {}
   terminationGracePeriodSeconds: 30
   # The default covers the DNS cache plus a retry by the edges. Keep it different from the edges' delay, because paging pauses for about
   # 30 seconds if the paging node and the first edge stop at the same moment.
@@ -133,6 +140,7 @@ globalNode:
   priorityClassName: ""
   podAnnotations: {}
   podLabels: {}
+  serviceAccount: {create: false, name: "", annotations: {}, automount: false}
   podSecurityContext:
     runAsNonRoot: true
     runAsUser: 65532
@@ -142,6 +150,7 @@ globalNode:
     seccompProfile: {type: RuntimeDefault}
   securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
   env: []
+  envFrom: []
   volumes: []
   volumeMounts: []
 

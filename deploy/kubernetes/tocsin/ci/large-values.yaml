@@ -43,6 +43,14 @@ edge:
   resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 4Gi}}
   persistence: {size: 20Gi, storageClass: fast, annotations: {example.org/backup: daily}}
   antiAffinity: required
+  affinity:
+    nodeAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        nodeSelectorTerms: [{matchExpressions: [{key: example.org/spot, operator: DoesNotExist}]}]
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app.kubernetes.io/name: tocsin-global}}}
+  serviceAccount: {create: true, annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::111122223333:role/tocsin"}}
   terminationGracePeriodSeconds: 60
   service: {type: LoadBalancer, annotations: {example.org/scope: internal}}
   networkPolicy:
@@ -55,6 +63,7 @@ edge:
   podSecurityContext: {runAsUser: 1000, runAsGroup: null}
   securityContext: {privileged: false}
   env: [{name: TZ, value: Europe/Berlin}]
+  envFrom: [{secretRef: {name: proxy}}]
   volumes: [{name: extra, secret: {secretName: receivers}}]
   volumeMounts: [{name: extra, mountPath: /etc/receivers, readOnly: true}]
 
@@ -63,6 +72,7 @@ globalNode:
   replicas: 3
   names: [g1, g2, g3]
   clusterSecret: tocsin-cluster
+  serviceAccount: {name: paging, automount: true}
   config:
     receivers:
       - {name: sre-pager, webhook_configs: [{url: "http://pager.example.org/sre"}]}

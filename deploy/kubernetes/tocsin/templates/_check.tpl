@@ -17,6 +17,12 @@
 {{- fail (printf "serviceMonitor.%sAuth and serviceMonitor.%sToken are both set; remove one of them" $tier $tier) }}
 {{- end }}
 {{- end }}
+{{- range $key := list "edge" "globalNode" }}
+{{- $account := (index $v $key).serviceAccount | default dict }}
+{{- if and $account.annotations (not $account.create) }}
+{{- fail (printf "%s.serviceAccount.annotations requires create: true; to use an existing account, annotate it yourself" $key) }}
+{{- end }}
+{{- end }}
 {{- if $v.globalNode.enabled }}
 {{- if not $v.federation.trustDomain }}
 {{- fail "federation.trustDomain is required when globalNode.enabled is true" }}

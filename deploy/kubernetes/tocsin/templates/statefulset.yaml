@@ -31,7 +31,10 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      automountServiceAccountToken: false
+      {{- with include "tocsin.serviceAccount" $t }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      automountServiceAccountToken: {{ ($v.serviceAccount).automount | default false }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
       {{- with $.Values.image.pullSecrets }}
@@ -60,24 +63,11 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
         {{- end }}
-      {{- if ne $v.antiAffinity "none" }}
+      {{- with include "tocsin.affinity" $t }}
       affinity:
-        podAntiAffinity:
-          {{- if eq $v.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  {{- include "tocsin.selector" $t | nindent 18 }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    {{- include "tocsin.selector" $t | nindent 20 }}
-          {{- end }}
+        {{- . | nindent 8 }}
+      {{- end }}
+      {{- if ne $v.antiAffinity "none" }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -143,6 +133,10 @@ spec:
             {{- with $v.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $v.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: web, containerPort: {{ include "tocsin.port" (list $tier "web") }}}
             {{- if eq $tier "global" }}
