@@ -436,6 +436,66 @@ def test_a_roll_waits_until_clients_know_the_new_address(helm, tmp_path):
     assert "initialDelaySeconds" not in only_replica["readinessProbe"]
 
 
+def hook_errors(helm, directory, values):
+    """Runs the Jobs that precede an upgrade, without the release's other objects. Returns the output of the Jobs that fail."""
+    hooks = Objects(o for o in objects_of(helm, directory, values).objects
+                    if o["metadata"].get("annotations", {}).get("helm.sh/hook") == "pre-upgrade")
+    errors = ""
+    for job in hooks.of("Job"):
+        root, pod = directory / job["metadata"]["name"], job["spec"]["template"]["spec"]
+        (container,) = pod["containers"]
+        mount_volumes(hooks, pod, root)
+        command = [word.replace("/usr/bin", os.environ["PROGRAMS"]).replace("/etc/", f"{root}/etc/")
+                   for word in container["command"] + container["args"]]
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        errors += done.stdout + done.stderr if done.returncode != 0 else ""
+    return errors
+
+
+def large_values(old="", new=""):
+    text = read(CHART, "ci/large-values.yaml")
+    assert old in text
+    return yaml.safe_load(text.replace(old, new))
+
+
+@pytest.mark.parametrize("old, new, error", [
+    ("escalation_policy: default, roles", "escalation_policy: defualt, roles", "defualt"),
+    ("      receiver: team-chat", "      receiver: team-caht", "team-caht"),
+    ("critical|page", "(critical|page", "tocsin-edge-0.yml"),
+    ("alertname }}{{ end }}", "alertname }}", "team.tmpl"),
+    ("basic_auth_users", "basic_auth_user", "basic_auth_user"),
+])
+def test_an_invalid_file_fails_the_upgrade(helm, tmp_path, old, new, error):
+    values = large_values(old, new)
+    values["edge"]["config"]["templates"] = ["*.tmpl"]
+    assert error in hook_errors(helm, tmp_path, values)
+
+
+@pytest.mark.parametrize("values", [large_values(), large_values("  replicas: 3", "  replicas: 3\n  configSecret: mine"),
+                                    {"checkConfig": False, "edge": {"config": {"typo": 1}}}])
+def test_the_check_needs_no_other_objects_and_can_be_disabled(helm, tmp_path, values):
+    assert hook_errors(helm, tmp_path, values) == ""
+
+
+@pytest.mark.parametrize("directory, fails", [({"files": {"team.yml": "typo: 1"}}, True), ({"configMaps": ["missing"]}, False)])
+def test_only_team_files_in_the_values_can_fail_the_upgrade(helm, tmp_path, directory, fails):
+    values = large_values()
+    values["globalNode"]["directories"]["teams/storage"] = directory
+    assert bool(hook_errors(helm, tmp_path, values)) == fails
+
+
+def test_no_service_selects_the_pods_of_the_check(large):
+    labels = [job["spec"]["template"]["metadata"]["labels"] for job in large.of("Job")]
+    assert len(labels) == 2
+    assert not any(service["spec"]["selector"].items() <= pod.items() for service in large.of("Service") for pod in labels)
+
+
+def test_the_chart_changes_no_policy_or_rotation(large):
+    written = yaml.safe_load(large.secret("tocsin-global-config")["global.yml"])
+    del written["globals"], written["cluster"]
+    assert written == large_values()["globalNode"]["config"]
+
+
 # ---- several clusters ----
 
 PEERS = {"peers": ["192.0.2.1:9194", "g2.example.org:9194"], "advertiseAddress": "192.0.2.1:9194",
@@ -498,13 +558,18 @@ def test_generated_credentials_can_read_the_protected_metrics(helm, tmp_path, ti
             assert request(f"{url}/api/v2/silences", timeout=PATIENCE_S, **login)[0] == 403
 
 
+def mount_volumes(objects, pod, root):
+    files = {volume["name"]: objects.files(volume) for volume in pod["volumes"]}
+    for mount in pod["containers"][0]["volumeMounts"]:
+        Volume(f"{root}{mount['mountPath']}", os.getgid(), files.get(mount["name"]))
+
+
 @contextlib.contextmanager
 def on_loopback(objects, name, root):
     """Runs the program of a StatefulSet with one replica, with its volumes below `root`. Yields its URL."""
     pod, address = named(objects, "StatefulSet", name)["spec"]["template"]["spec"], f"127.0.0.1:{free_port_base(1)}"
-    (container,), files = pod["containers"], {volume["name"]: objects.files(volume) for volume in pod["volumes"]}
-    for mount in container["volumeMounts"]:
-        Volume(f"{root}{mount['mountPath']}", os.getgid(), files.get(mount["name"]))
+    (container,) = pod["containers"]
+    mount_volumes(objects, pod, root)
     flags = [flag.replace("=/", f"={root}/").replace("$(POD_NAME)", f"{name}-0") for flag in container["args"]]
     flags += [f"--web.listen-address={address}", *(["--federation.listen-address=127.0.0.1:0"] if name == "tocsin-global" else [])]
     with open(root / f"{name}.log", "wb") as log, subprocess.Popen([f"{os.environ['PROGRAMS']}/{name}", *flags], stderr=log) as process:
@@ -528,7 +593,7 @@ def test_a_shared_or_external_configuration_is_scraped_only_with_its_own_token(h
 
 @pytest.fixture(scope="module")
 def large(helm, tmp_path_factory):
-    values = yaml.safe_load(read(CHART, "ci/large-values.yaml"))
+    values = large_values()
     values["commonLabels"] |= {"app.kubernetes.io/name": "other", "release": "other"}
     values["edge"] |= {"externalUrl": "https://alerts.example.org:8443/fra1/", "ingress": {"enabled": True}}
     return objects_of(helm, tmp_path_factory.mktemp("large"), values)
@@ -567,7 +632,7 @@ def test_a_service_account_is_created_or_named(large):
 
 
 def test_affinity_and_environment_are_added_to_those_of_the_chart(large):
-    spec, values = named(large, "StatefulSet", "tocsin-edge")["spec"], yaml.safe_load(read(CHART, "ci/large-values.yaml"))["edge"]
+    spec, values = named(large, "StatefulSet", "tocsin-edge")["spec"], large_values()["edge"]
     values["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"].append(
         {"topologyKey": "kubernetes.io/hostname", "labelSelector": spec["selector"]})
     assert spec["template"]["spec"]["affinity"] == values["affinity"]
@@ -578,4 +643,4 @@ def test_dashboards_and_extra_objects_are_installed_unchanged(large):
     dashboards, files = named(large, "ConfigMap", "tocsin-dashboards"), Path(ROOT, "deploy/monitoring/dashboards").iterdir()
     assert dashboards["metadata"]["labels"]["grafana_dashboard"] == "1"
     assert dashboards["data"] == {f"tocsin-{file.name}": read(file) for file in files}
-    assert yaml.safe_load(read(CHART, "ci/large-values.yaml"))["extraObjects"][0] in large.objects
+    assert large_values()["extraObjects"][0] in large.objects

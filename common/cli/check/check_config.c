@@ -431,6 +431,7 @@ static bool stdin_has_data(void)
 static int run(const struct cli_args *a)
 {
     struct check check = {.cluster_address = cli_get(a, "cluster.listen-address"),
+                          .ignore_team_errors = cli_on(a, "ignore-team-errors"),
                           .strict = cli_on(a, "pedantic") ? CHECK_PEDANTIC
                                     : cli_on(a, "strict") ? CHECK_STRICT
                                                           : CHECK_LENIENT};
@@ -500,6 +501,8 @@ static const struct cli_option options[] = {
      .repeat = true,
      .value = "FILE",
      .help = "Configuration file of the global tier"},
+    {.name = "ignore-team-errors",
+     .help = "Print errors in the team files and user files of global.yml, but do not fail"},
     {.name = "strict", .help = "Fail on warnings as well as errors"},
     {.name = "pedantic", .help = "Fail on notes as well as warnings and errors"},
 };

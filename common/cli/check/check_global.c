@@ -193,7 +193,7 @@ bool check_global(const struct named_file *f, const struct check *check,
         coverage_check(l.c, clock_wall_ms(), cli_interval_zones(), &l.coverage);
         good = print_root(f, &l) && good;
         for (size_t i = 0; i < l.c->files_n; i++)
-            good = print_file(&l, l.c->files[i]) && good;
+            good = (print_file(&l, l.c->files[i]) || check->ignore_team_errors) && good;
     }
     loaded_clear(&l);
     return good;

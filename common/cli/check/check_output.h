@@ -15,6 +15,7 @@ struct check {
     const char *cluster_address;
     enum matcher_mode mode;
     enum strictness strict;
+    bool ignore_team_errors;
     struct check_contexts *contexts;
 };
 

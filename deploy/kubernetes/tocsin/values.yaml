@@ -13,6 +13,8 @@ image:
 commonLabels: {}
 # Additional manifests. A map is installed unchanged, and a string is rendered as a Helm template.
 extraObjects: []
+# Before each upgrade, runs `tocsinctl check-config` on the new configuration in a Job. If it finds an error, Helm changes nothing.
+checkConfig: true
 
 # Mutual TLS between the edges and the global nodes.
 federation:

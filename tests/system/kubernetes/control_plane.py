@@ -12,7 +12,7 @@ from cluster import wait_for
 from netns import HUB
 
 PACKAGES = ("kubernetes-server=1.34.3", "kubernetes-client=1.34.3", "kubernetes-helm=4.2.0", "etcd=3.4.16")
-CONTROLLERS = "statefulset,serviceaccount,garbagecollector,endpointslice"
+CONTROLLERS = "statefulset,job,serviceaccount,garbagecollector,endpointslice"
 SERVER = "https://127.0.0.1:6443"
 PATIENCE_S = 300
 

@@ -159,6 +159,27 @@ def test_pages_are_on_time_while_both_tiers_roll(plane, node, receiver, tmp_path
     assert [pod.host for pod in node.started if "entering standby" in pod.said()[logged_before.get(pod, 0):]] == []
 
 
+def test_an_upgrade_with_a_misspelled_policy_fails_and_changes_nothing(plane, node, tmp_path):
+    def stored():
+        return {s["metadata"]["name"]: s["data"] for s in plane.items("/api/v1/namespaces/monitoring/secrets?fieldSelector=type=Opaque")}
+
+    values = hierarchy()
+    values["edge"]["replicas"] = values["globalNode"]["replicas"] = 1
+    plane.create_namespace("monitoring", secrets(["tocsin-edge-0", "tocsin-global-0"], tmp_path))
+    plane.upgrade("monitoring", CHART, values, "--wait")
+    before, config = stored(), values["globalNode"]["config"]
+    config["teams"][0]["escalation_policy"] = "defualt"
+    with pytest.raises(AssertionError, match="pre-upgrade hooks failed"):
+        plane.upgrade("monitoring", CHART, values, "--wait")
+    assert "defualt" in node.job_output
+    assert stored() == before
+
+    config["escalation_policies"][0]["name"] = "defualt"
+    plane.upgrade("monitoring", CHART, values, "--wait")
+    assert [name for name, data in stored().items() if data != before.get(name)] == ["tocsin-global-config"]
+    assert plane.items("/apis/batch/v1/jobs") == []
+
+
 def test_three_releases_form_one_global_tier(plane, net, node, receiver, tmp_path):
     names, values = ["g1", "g2", "g3"], hierarchy()
     for name in names:
@@ -237,13 +258,13 @@ def test_released_values_install_and_upgrade_with_the_same_specs(plane, tmp_path
         before = installed_specs(plane, name)
         assert ("StatefulSet", "tocsin-edge") in before
         for flag in ("--reuse-values", "--reset-values"):
-            plane.upgrade(name, CHART, values, flag)
+            plane.upgrade(name, CHART, values, flag, "--no-hooks")
             assert installed_specs(plane, name) == before, (name, flag)
-    plane.upgrade("large", CHART, {}, f"--values={CHART}/ci/large-values.yaml")
+    plane.upgrade("large", CHART, {}, f"--values={CHART}/ci/large-values.yaml", "--no-hooks")
 
 
 def test_an_upgrade_keeps_the_generated_credentials(plane):
-    values = {**hierarchy(), "serviceMonitor": {"enabled": True}}
+    values = {**hierarchy(), "checkConfig": False, "serviceMonitor": {"enabled": True}}
     values["edge"]["webConfig"] = values["globalNode"]["webConfig"]
     define_custom_resources(plane)
 

@@ -60,7 +60,7 @@ class WorkerNode:
         self.plane, self.net, self.directory, self.dns = plane, net, directory, ClusterDns()
         self.images = {program: image(program, str(directory / program)) for program in ("tocsin-edge", "tocsin-global")}
         self.running, self.claims, self.balancers = {}, {}, set()
-        self.started = []
+        self.started, self.job_output = [], ""
         plane.call("POST", "/api/v1/nodes", {"metadata": {"name": "worker"}})
 
     def pod(self, namespace, name):
@@ -70,7 +70,10 @@ class WorkerNode:
     def sync(self):
         for manifest in self.plane.items("/api/v1/pods"):
             running = self.running.get(manifest["metadata"]["uid"])
-            if not running:
+            if manifest["spec"]["restartPolicy"] == "Never":
+                if manifest["status"]["phase"] == "Pending":
+                    self.run_job(manifest)
+            elif not running:
                 self.start(manifest)
             elif "deletionTimestamp" in manifest["metadata"]:
                 self.stop(manifest, running)
@@ -91,9 +94,9 @@ class WorkerNode:
                    for s in self.plane.items(f"/api/v1/namespaces/{namespace}/secrets?fieldSelector=type=Opaque")]
         return Volume(f"{self.directory}/{host}/{described['name']}", group, Objects(secrets).files(described))
 
-    def start(self, manifest):
+    def create_pod(self, manifest):
         name, namespace, spec = manifest["metadata"]["name"], manifest["metadata"]["namespace"], manifest["spec"]
-        (container,), host = spec["containers"], f"{namespace}-{name}-{len(self.started)}"
+        (container,), host = spec["containers"], f"{namespace}-{name}-{len(self.net.hosts)}"
         self.plane.call("POST", f"{path_of(manifest)}/binding", {"metadata": {"name": name}, "target": {"name": "worker"}})
         self.net.add(host)
         for other in self.running.values():
@@ -107,6 +110,17 @@ class WorkerNode:
         security = spec["securityContext"]
         pod = Pod(self.net, name, self.images[container["name"]], mounts, security["runAsUser"], security["runAsGroup"], host)
         pod.container = container
+        return pod
+
+    def run_job(self, manifest):
+        pod = self.create_pod(manifest)
+        status = pod.start(os.path.relpath(pod.container["command"][0], "/usr/bin"), pod.container["args"]).process.wait()
+        self.job_output += pod.said()
+        self.plane.call("PATCH", f"{path_of(manifest)}/status", {"status": {"phase": "Succeeded" if status == 0 else "Failed"}})
+
+    def start(self, manifest):
+        pod = self.create_pod(manifest)
+        container, namespace = pod.container, manifest["metadata"]["namespace"]
         self.started.append(pod.start(container["name"], container["args"]))
         running = Running(pod, namespace, time.monotonic() + container["readinessProbe"].get("initialDelaySeconds", 0))
         self.running[manifest["metadata"]["uid"]] = running

@@ -37,32 +37,7 @@ spec:
       automountServiceAccountToken: {{ ($v.serviceAccount).automount | default false }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
-      {{- with $.Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $v.priorityClassName }}
-      priorityClassName: {{ . }}
-      {{- end }}
-      {{- with $v.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $v.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      securityContext:
-        {{- with $v.podSecurityContext }}
-        {{- toYaml . | nindent 8 }}
-        {{- else }}
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-        {{- end }}
+      {{- include "tocsin.podSettings" $t | trim | nindent 6 }}
       {{- with include "tocsin.affinity" $t }}
       affinity:
         {{- . | nindent 8 }}
@@ -78,9 +53,7 @@ spec:
       {{- end }}
       containers:
         - name: tocsin-{{ $tier }}
-          image: {{ include "tocsin.image" $t }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
-          terminationMessagePolicy: FallbackToLogsOnError
+          {{- include "tocsin.containerSettings" $t | nindent 10 }}
           args:
             - --config.file=/etc/tocsin/{{ ternary "alertmanager" "global" (eq $tier "edge") }}.yml
             - --config.auto-reload
@@ -164,14 +137,6 @@ spec:
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}
-          securityContext:
-            {{- with $v.securityContext }}
-            {{- toYaml . | nindent 12 }}
-            {{- else }}
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-            {{- end }}
           volumeMounts:
             - {name: config, mountPath: /etc/tocsin, readOnly: true}
             {{- range $path, $_ := $v.directories }}
@@ -196,19 +161,8 @@ spec:
               {{- with $v.configSecret }}
               - secret: {name: {{ . }}}
               {{- end }}
-        {{- /* Each directory has its own volume, so the kubelet's links stay inside the directory that a team file may read. */}}
-        {{- range $path, $directory := $v.directories }}
-        - name: {{ include "tocsin.directoryVolume" $path }}
-          projected:
-            defaultMode: 0440
-            sources:
-              - secret: {name: {{ $name }}-{{ include "tocsin.directoryVolume" $path }}}
-              {{- range $directory.configMaps }}
-              - configMap: {name: {{ quote . }}, optional: true}
-              {{- end }}
-              {{- range $directory.secrets }}
-              - secret: {name: {{ quote . }}, optional: true}
-              {{- end }}
+        {{- with include "tocsin.directoryVolumes" (merge (dict "name" $name) $t) }}
+        {{- trim . | nindent 8 }}
         {{- end }}
         {{- if include "tocsin.federated" $t }}
         - name: pki
