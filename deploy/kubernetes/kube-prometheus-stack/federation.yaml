@@ -1,6 +1,8 @@
 # Values for kube-prometheus-stack that connect the edges to the global tier. Use them together with edge.yaml.
 alertmanager:
   alertmanagerSpec:
+    # The links in standby pages use this URL.
+    externalUrl: https://alerts.fra1.example.org # Differs in each cluster.
     # For another replica, add its Secret here and its Certificate below, and raise peers.expected.
     replicas: 2
     secrets:
@@ -18,7 +20,7 @@ extraManifests:
     stringData:
       federation.yml: |
         version: 1
-        site: fra1
+        site: fra1 # Differs in each cluster.
         peers: {expected: 2}
         uplink:
           trust_domain: example.org
@@ -32,7 +34,7 @@ extraManifests:
         heartbeats:
           - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 10m, wait_for_first: true}
         receivers:
-          - {name: standby-pager, webhook_configs: [{url: "https://pager.fra1.example.org/sre"}]}
+          - {name: standby-pager, webhook_configs: [{url: "https://pager.fra1.example.org/sre"}]} # Differs in each cluster.
         standby:
           steps: [{notify: [{receiver: standby-pager}]}]
   - apiVersion: cert-manager.io/v1
@@ -42,7 +44,7 @@ extraManifests:
       secretName: alertmanager-kube-prometheus-stack-alertmanager-0-federation
       issuerRef: {name: tocsin-ca, kind: Issuer}
       commonName: e0
-      uris: ["spiffe://example.org/site/fra1/edge/e0"]
+      uris: ["spiffe://example.org/site/fra1/edge/e0"] # Differs in each cluster.
       usages: [digital signature, client auth]
       privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
       duration: 2160h
@@ -54,7 +56,7 @@ extraManifests:
       secretName: alertmanager-kube-prometheus-stack-alertmanager-1-federation
       issuerRef: {name: tocsin-ca, kind: Issuer}
       commonName: e1
-      uris: ["spiffe://example.org/site/fra1/edge/e1"]
+      uris: ["spiffe://example.org/site/fra1/edge/e1"] # Differs in each cluster.
       usages: [digital signature, client auth]
       privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
       duration: 2160h

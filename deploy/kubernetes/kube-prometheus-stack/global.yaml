@@ -11,19 +11,31 @@ globalNode:
   servicePerNode: {type: ClusterIP} # Gives the edges addresses that survive an upgrade.
   config:
     receivers:
-      - {name: sre-pager, webhook_configs: [{url: "https://pager.example.org/sre"}]}
-    users: [{name: alice, notify: [{receiver: sre-pager}]}]
+      - {name: sre-pager, webhook_configs: [{url: "https://pager.example.org/{{.User.phone}}"}]}
+    users:
+      - {name: alice, contacts: {phone: "+491715550100"}, notify: [{receiver: sre-pager}]}
+      - {name: bob, contacts: {phone: "+491715550101"}, notify: [{receiver: sre-pager}]}
+    # To add someone without moving the current shift, use the editor,
+    # or also set a future date in the layer, as in joins: {carol: "2030-01-07"}.
+    schedules:
+      - {name: sre, time_zone: UTC, layers: [{users: [alice, bob], start: "2026-01-05 09:00", every: 1w}]}
     teams:
-      - {name: root, members: [alice], escalation_policy: default, roles: {primary: alice}}
+      - {name: root, members: [alice, bob], escalation_policy: default, roles: {primary: sre}}
     escalation_policies:
-      - {name: default, steps: [{notify: [{role: primary}], delay: 10m}]}
-    shift_notices: {daily: "10:00"} # Each day, list the answered alerts that are still firing.
+      - name: default
+        steps:
+          - {notify: [{role: primary}], delay: 10m}
+          - {notify: [{team: members}], delay: 10m}
+        repeat: 2
+    shift_notices: {reminder: 1h, handover: true, daily: "10:00"}
+    editing: {users: true, schedules: true, teams: true}
     access:
       accounts: [grafana, reloader] # The logins at the edges that do not belong to people.
       grants: [{role: admin, team: root, users: [alice]}]
   webConfig:
     basic_auth_users:
       alice: PASSWORD_HASH # From tocsinctl hash-password.
+      bob: PASSWORD_HASH
 
 # The stack's Prometheus selects only the objects that have its release label.
 serviceMonitor: {enabled: true, labels: {release: kube-prometheus-stack}}

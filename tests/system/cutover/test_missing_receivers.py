@@ -65,7 +65,8 @@ def test_a_pattern_follows_a_rename(d):
 
 
 def test_the_patterns_in_the_guide_detect_the_loss_of_one_team(d):
-    patterns = yaml.safe_load(re.search(r"(?s)# federation.yml\n(.*?)```", GUIDE.read_text())[1])["forward"]["receiver_patterns"]
+    example = re.search(r"(?s)## Page by routes\n.*?# federation.yml\n(.*?)```", GUIDE.read_text())[1]
+    patterns = yaml.safe_load(example)["forward"]["receiver_patterns"]
     with (d.edited("fra1-e1.yml", "receivers: [web-pager, storage-pager]", f"receiver_patterns: {json.dumps(patterns)}"),
           d.edited("alertmanager.yml", "-pager", "/alerts/pager", EDGE)):
         assert missing(d) == set()

@@ -76,17 +76,19 @@ globalNode:
   config:
     receivers:
       - {name: sre-pager, webhook_configs: [{url: "http://pager.example.org/sre"}]}
+      - {name: backup-pager, webhook_configs: [{url: "http://pager.example.org/backup"}]}
     users:
       - {name: bob, contacts: {phone: "+491715550100"}, notify: [{receiver: sre-pager}]}
     schedules:
       - {name: sre, time_zone: UTC, layers: [{users: [bob]}]}
     rosters:
-      - {sites: [fra1], schedules: [sre], contacts: [phone]}
+      - {sites: ["*"], schedules: [sre], contacts: [phone]}
     teams:
       - {name: root, escalation_policy: default, roles: {primary: sre-pager}}
       - {name: storage, owns: ['team="storage"'], delegate: teams/storage/team.yml}
     escalation_policies:
-      - {name: default, steps: [{notify: [{role: primary}], delay: 10m}], repeat: 5}
+      - {name: default, steps: [{notify: [{role: primary}], delay: 10m}, {notify: [{receiver: backup-pager}], delay: 10m}], repeat: 5}
+    shift_notices: {reminder: 1h, handover: true, daily: "10:00"}
     access:
       accounts: [ann, prometheus]
       grants: [{role: admin, team: root, users: [ann]}]
