@@ -162,7 +162,7 @@ class Objects:
         for volume, described in self.volumes:
             volume.write(self.files(described))
 
-    def pod(self, net, stateful_set, ordinal, root, folder):
+    def pod(self, net, stateful_set, ordinal, root, folder, host=None):
         """Of a StatefulSet; its volumes are below the folder."""
         name, spec = f"{stateful_set['metadata']['name']}-{ordinal}", stateful_set["spec"]["template"]["spec"]
         security, (container,) = spec["securityContext"], spec["containers"]
@@ -176,7 +176,7 @@ class Objects:
                 self.volumes.append((volume, described))
         mounts = [Mount(m["mountPath"], volumes[m["name"]], m.get("subPath", ""), m.get("readOnly", False))
                   for m in container["volumeMounts"]]
-        pod = Pod(net, name, root, mounts, security["runAsUser"], security["runAsGroup"])
+        pod = Pod(net, name, root, mounts, security["runAsUser"], security["runAsGroup"], host)
         pod.container = container
         return pod
 

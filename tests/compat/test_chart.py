@@ -120,15 +120,18 @@ def test_a_global_node_requests_enough_for_its_default_limits():
 
 # ---- with helm ----
 
+def conda_program(name, package):
+    prefix = os.path.join(FETCHED, f"{name}-env")
+    if not os.path.exists(f"{prefix}/bin/{name}"):
+        if not shutil.which("micromamba"):
+            pytest.skip(f"needs micromamba on the PATH to install {name}")
+        subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", package], check=True)
+    return f"{prefix}/bin/{name}"
+
+
 @pytest.fixture(scope="module")
 def helm():
-    prefix = os.path.join(FETCHED, "helm-env")
-    found = shutil.which("helm") or os.path.join(prefix, "bin/helm")
-    if not os.path.exists(found):
-        if not shutil.which("micromamba"):
-            pytest.skip("needs helm or micromamba on the PATH")
-        subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", HELM], check=True)
-    return found
+    return shutil.which("helm") or conda_program("helm", HELM)
 
 
 @pytest.fixture(scope="module")
@@ -312,7 +315,7 @@ HIERARCHY = {
 
 
 def secrets(pods, folder):
-    """As docs/operate/kubernetes.md has them made."""
+    """Yields the Secrets of a setup without cert-manager."""
     def tocsinctl(*args):
         subprocess.run([f"{os.environ['PROGRAMS']}/tocsinctl", "pki", *args, "--dir", f"{folder}/pki"], check=True, capture_output=True)
 

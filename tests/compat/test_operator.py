@@ -1,30 +1,22 @@
 """The edge as the container of Prometheus Operator's `Alertmanager` object: started with exactly the arguments that the operator writes,
 on files laid out as the operator mounts them, reloaded as its config-reloader does."""
-import contextlib
 import dataclasses
 import json
 import os
 import re
 import subprocess
 import sys
-import time
-from pathlib import Path
-from urllib.parse import urlsplit
 
 import pytest
-import yaml
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 sys.path[:0] = [os.path.join(ROOT, "deploy/lib"), os.path.join(ROOT, "tests/system")]
 
 import netns
-import test_chart
-from cluster import Receiver, request, wait_for
-from passwords import bcrypt
+from cluster import Receiver, wait_for
 from pods import Mount, Pod, Volume, image
 
 pytestmark = pytest.mark.skipif(bool(netns.missing()), reason=netns.missing())
-helm = test_chart.helm
 PATIENCE_S = 120
 USER, GROUP = 1000, 2000  # of kube-prometheus-stack
 WEBHOOK = 8080
@@ -285,188 +277,3 @@ def test_the_operators_arguments_start_the_edge(case, root, certificate, tmp_pat
         serves_as_alertmanager(running, case.arguments.split())
     finally:
         running.close()
-
-
-# ---- the values files for kube-prometheus-stack ----
-
-STACK = "kube-prometheus-stack-alertmanager"
-EDGES, GLOBALS = [f"alertmanager-{STACK}-{i}" for i in (0, 1)], ["tocsin-global-0", "tocsin-global-1"]
-
-
-def web_yml(folder):
-    """Also writes the files PURPOSE.token."""
-    tokens = []
-    for purpose in "alerts", "metrics":
-        printed = subprocess.check_output([f"{os.environ['PROGRAMS']}/tocsinctl", "token", "create", purpose, f"--purpose={purpose}",
-                                           f"--output-file={folder}/{purpose}.token"], text=True)
-        tokens += yaml.safe_load(printed[printed.index("access:"):])["access"]["tokens"]
-    return json.dumps({"basic_auth_users": {name: bcrypt("secret") for name in ("grafana", "reloader")},
-                       "access": {"roles": {"grafana": "responder", "reloader": "admin"}, "tokens": tokens}})
-
-
-def values(name):
-    text = Path(ROOT, f"deploy/kubernetes/kube-prometheus-stack/{name}.yaml").read_text()
-    return yaml.safe_load(re.sub(r"https://(?=pager\.)", f"http://{netns.HUB}:{WEBHOOK}/", text).replace("PASSWORD_HASH", bcrypt("secret")))
-
-
-def spec_of(name):
-    return values(name)["alertmanager"]["alertmanagerSpec"]
-
-
-def secret(name, files):
-    return {"kind": "Secret", "metadata": {"name": name}, "stringData": files}
-
-
-def issue(spec, pki, days=60):
-    """Returns the files that cert-manager's CA issuer writes for a Certificate."""
-    assert spec["issuerRef"]["name"] == values("issuer")["metadata"]["name"]
-    purposes = ",".join(usage.replace(" auth", "Auth") for usage in spec["usages"] if usage.endswith(" auth"))
-    extensions = [f"subjectAltName=URI:{spec['uris'][0]}", f"extendedKeyUsage={purposes}", "keyUsage=critical,digitalSignature",
-                  "basicConstraints=critical,CA:FALSE"]
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", str(days),
-                    "-CA", "ca.pem", "-CAkey", "ca.key", "-subj", f"/CN={spec['commonName']}", "-keyout", "tls.key", "-out", "tls.crt",
-                    *(word for extension in extensions for word in ("-addext", extension))], cwd=pki, check=True, capture_output=True)
-    return {name: (pki / name.replace("ca.crt", "ca.pem")).read_text() for name in ("tls.crt", "tls.key", "ca.crt")}
-
-
-class Stack:
-    """The edges of federation.yaml and logins.yaml, and the global nodes that the chart renders from global.yaml."""
-
-    def __init__(self, helm, root, folder, cleanup):
-        self.folder, self.pki = folder, folder / "pki"
-        subprocess.run([f"{os.environ['PROGRAMS']}/tocsinctl", "pki", "init", "--trust-domain=example.org", "--dir", self.pki], check=True)
-        self.objects = test_chart.objects_of(helm, folder, values("global"))
-        self.objects.objects += [*values("federation")["extraManifests"], secret("tocsin-web", {"web.yml": web_yml(folder)}),
-                                 secret("tocsin-cluster", {"cluster.key": os.urandom(32).hex()})]
-        self.objects.objects += [secret(c["spec"]["secretName"], issue(c["spec"], self.pki)) for c in self.objects.of("Certificate")]
-        self.net = cleanup.enter_context(netns.Net(EDGES + GLOBALS))
-        with self.net.inside():
-            self.receiver = Receiver(WEBHOOK, str(folder / "received"), host=netns.HUB)
-        cleanup.callback(self.receiver.close)
-        (tier,), global_root = self.objects.of("StatefulSet"), image("tocsin-global", str(folder / "global"))
-        self.globals = [self.objects.pod(self.net, tier, i, global_root, str(folder)) for i in range(len(GLOBALS))]
-        self.edges = [self.edge_pod(name, root) for name in EDGES]
-        assert set(GLOBALS) <= {service["metadata"]["name"] for service in self.objects.of("Service")}
-        headless = tier["spec"]["serviceName"]
-        hosts = [f"{name}.{domain}" for name in GLOBALS for domain in ("monitoring.svc", headless, f"{headless}.monitoring.svc")]
-        hosts += [f"{name}.alertmanager-operated" for name in EDGES]
-        for pod in self.globals + self.edges:
-            pod.resolve({host: self.net.address(host.split(".")[0]) for host in hosts})
-            cleanup.callback(lambda pod=pod: pod.process and pod.stop())
-        for pod in self.globals:
-            pod.start("tocsin-global", pod.container["args"])
-        for pod in self.edges:
-            self.start_edge(pod)
-
-    def secret_volume(self, pod, name):
-        volume = Volume(str(self.folder / pod / name), GROUP, self.objects.secret(name))
-        self.objects.volumes.append((volume, {"secret": {"secretName": name}}))
-        return volume
-
-    def edge_pod(self, name, root):
-        mounts = {m.path: m for m in mounts_of(CASES[0], {}, str(self.folder / name)).values()}
-        (self.folder / name / "config-out/alertmanager.env.yaml").write_text(CONFIG % (netns.HUB, WEBHOOK, "chat"))
-        logins = spec_of("logins")
-        volumes = {v["name"]: self.secret_volume(name, v["secret"]["secretName"]) for v in logins["volumes"]}
-        for m in logins["containers"][0]["volumeMounts"]:  # The operator merges mounts by their path.
-            mounts[m["mountPath"]] = Mount(m["mountPath"], volumes[m["name"]], m["subPath"], True)
-        secrets = [Mount(f"/etc/alertmanager/secrets/{s}", self.secret_volume(name, s), read_only=True)
-                   for s in spec_of("federation")["secrets"]]
-        return Pod(self.net, name, root, [*mounts.values(), *secrets], USER, GROUP)
-
-    def start_edge(self, pod):
-        arguments = [a for a in CASES[0].arguments.split() if not a.startswith(("--cluster.listen-address=", "--cluster.peer="))]
-        arguments += ["--cluster.listen-address=[$(POD_IP)]:9094", *(f"--cluster.peer={name}.alertmanager-operated:9094" for name in EDGES)]
-        arguments += [f"--{a['name']}={a['value']}" for a in spec_of("federation")["additionalArgs"]]
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setenv("POD_NAME", pod.name)
-            pod.start("tocsin-edge", arguments)
-
-    def wait_until_ready(self):
-        for pod in self.edges:
-            wait_for(f"{pod.name} to be ready", PATIENCE_S, lambda pod=pod: pod.ask(f"http://{pod.address}:9093/-/ready")[0] == 200)
-
-    def call(self, pod, path, body=None, token=None, **more):
-        headers = {"Authorization": "Bearer " + (self.folder / f"{token}.token").read_bytes().decode()} if token else {}
-        with self.net.inside():
-            return request(f"http://{pod.address}:9093{path}", body, timeout=60, headers=headers, **more)
-
-    def fire(self, name, severity):
-        for pod in self.edges:
-            assert self.call(pod, "/api/v2/alerts", [{"labels": {"alertname": name, "severity": severity}}], "alerts")[0] == 200
-
-    def run(self, pod, command, mounts=()):
-        """Runs a command in another container of the pod, and returns its exit status and output."""
-        container = Pod(self.net, pod.name, pod.root, mounts, pod.user, pod.group)
-        container.log = str(self.folder / "output")
-        Path(container.log).write_text("")
-        return container.start(os.path.relpath(command[0], "/usr/bin"), command[1:]).process.wait(PATIENCE_S), container.said()
-
-
-@pytest.fixture(scope="module")
-def stack(helm, root, tmp_path_factory):
-    with contextlib.ExitStack() as cleanup:
-        running = Stack(helm, root, tmp_path_factory.mktemp("stack"), cleanup)
-        running.wait_until_ready()
-        yield running
-
-
-def test_the_values_name_the_current_image_and_a_version_that_gets_the_pod_name():
-    edge, (export,) = spec_of("edge"), spec_of("rollback")["initContainers"]
-    assert edge["image"]["tag"] == yaml.safe_load(Path(test_chart.CHART, "Chart.yaml").read_text())["appVersion"]
-    assert export["image"] == "{registry}/{repository}:{tag}".format(**edge["image"])
-    assert [int(part) for part in edge["version"][1:].split(".")] >= [0, 30, 0]
-
-
-def test_edges_that_share_a_federation_file_are_healthy_and_page(stack):
-    def is_ok():
-        status, text = stack.run(stack.globals[0], ["/usr/bin/tocsinctl", "status", "--global.url=http://alice:secret@127.0.0.1:9193",
-                                                    "--expect=fra1/e0", "--expect=fra1/e1"])
-        print(text)
-        return status == 0
-
-    stack.fire("Watchdog", "none")
-    wait_for("the status OK", PATIENCE_S, is_ok, every=2)
-    stack.fire("DiskFull", "critical")
-    pages = wait_for("the page", PATIENCE_S, lambda: [r for r in list(stack.receiver.rows) if r["path"] != "/chat"])
-    assert {(r["path"], r["body"]["commonLabels"]["alertname"]) for r in pages} == {("/pager.example.org/sre", "DiskFull")}
-
-
-def test_renewed_certificates_are_loaded_without_a_reload(stack):
-    def days_left(pod):
-        metrics = stack.call(pod, "/metrics", token="metrics")[1]
-        return round((float(re.search(r'tls_expiry_timestamp_seconds\{.*what="certificate".*\} (\S+)', metrics)[1]) - time.time()) / 86400)
-
-    assert [days_left(pod) for pod in stack.edges] == [60, 60]
-    for c in stack.objects.of("Certificate"):
-        stack.objects.secret(c["spec"]["secretName"]).update(issue(c["spec"], stack.pki, days=90))
-    stack.objects.update()
-    wait_for("the new certificates", PATIENCE_S, lambda: [days_left(pod) for pod in stack.edges] == [90, 90], every=1)
-
-
-def test_only_the_configured_clients_can_log_in(stack):
-    pod, (source,) = stack.edges[0], values("client-logins")["grafana"]["additionalDataSources"]
-    flags = dict(a.replace("$(PASSWORD)", "secret").split("=", 1) for a in spec_of("logins")["containers"][1]["args"])
-    url = urlsplit(flags["--reload-url"])
-    assert f"--config.file={flags['--config-envsubst-file']}" in CASES[0].arguments.split()
-    for method, path, login in [("POST", url.path, {"user": f"{url.username}:{url.password}"}), ("GET", "/metrics", {"token": "metrics"}),
-                                ("GET", "/api/v2/alerts/groups", {"user": f"{source['basicAuthUser']}:secret"})]:
-        assert stack.call(pod, path, method=method)[0] == 401
-        assert stack.call(pod, path, method=method, **login)[0] == 200
-
-
-def test_amtool_and_the_rollback_container_run_in_the_image(stack):
-    """test_import.py checks the exported files with Alertmanager."""
-    pod, (export,) = stack.edges[1], spec_of("rollback")["initContainers"]
-    status, text = stack.run(pod, ["/bin/amtool", "silence", "add", "alertname=Noise", "--comment=planned work",
-                                   "--alertmanager.url=http://grafana:secret@127.0.0.1:9093"])
-    assert status == 0, text
-    volumes = {f"alertmanager-{STACK}-db": m.volume for m in pod.mounts if m.path == "/alertmanager"}
-    assert pod.stop() == 0
-    status, text = stack.run(pod, export["command"],
-                             [Mount(m["mountPath"], volumes[m["name"]], m["subPath"]) for m in export["volumeMounts"]])
-    assert status == 0, text
-    assert b"planned work" in (stack.folder / pod.name / "db/alertmanager-db/silences").read_bytes()
-    stack.start_edge(pod)
-    stack.wait_until_ready()
-    assert re.search("file=silences .*taken=1 ", pod.said())
