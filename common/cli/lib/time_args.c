@@ -18,6 +18,8 @@ static const char *const layouts[] = {
     "2006-01-02T15:04:05Z0700",        /* journalctl -o short-iso */
     "2006-01-02 15:04:05 Z07:00",      /* PostgreSQL and others */
     "2006-01-02 15:04:05Z0700",        /* PostgreSQL and others */
+    "2006-01-02 15:04:05Z07",          /* PostgreSQL, for a whole number of hours */
+    "2006-01-02T15:04:05Z07",          /* ISO 8601, for a whole number of hours */
     "2006-01-02 15:04:05 -0700",       /* git log --date=iso */
     "2006-01-02 15:04:05 -0700 MST",   /* Go's time.Time */
     "2006-01-02 15:04:05 MST",         /* tocsinctl and amtool */

@@ -41,7 +41,8 @@ def test_spellings_of_one_table(tmp_path, name):
 
 
 @pytest.mark.parametrize("form", ["2026-01-13T01:%s:00+01:00", "2026-01-13 00:%s", "13.01.2026 00:%s", "1/13/26 12:%s AM",
-                                  "13/01/2026 0:%s:00", "2026/01/13 00:%s"])
+                                  "13/01/2026 0:%s:00", "2026/01/13 00:%s", "2026-01-13 00:%s:00+00", "2026-01-12 19:%s:00.000-05",
+                                  "2026-01-13T01:%s:00+01"])
 def test_dates(tmp_path, form):
     assert read(tmp_path, f"start,end,alertname\n{form % '01'},{form % '25'},Down\n").times("Down") == [(60, 1500)]
 

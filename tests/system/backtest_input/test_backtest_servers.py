@@ -4,6 +4,8 @@ import json
 import os
 import random
 import re
+import socket
+import ssl
 import subprocess
 import threading
 import time
@@ -178,9 +180,38 @@ def test_a_huge_configuration_provides_its_labels(tmp_path):
         assert Saved(tmp_path, T0, server.url, *PERIOD).firings[0][3]["id"] == "FRA1DB1"
 
 
+@pytest.mark.parametrize("view", ["/graph?g0.expr=up&g0.tab=1", "/alerts?search=#top", "/query/", "/vmui/?#/?g0.range_input=30m", "?a=/b"])
+def test_a_url_from_the_browser(server, tmp_path, view):
+    assert all_times(Saved(tmp_path, T0, server.url + view, *PERIOD)) == EXPECTED
+
+
+def test_a_path_prefix_with_the_name_of_a_view_is_kept(server, tmp_path):
+    def below_prefix(path, _headers):
+        return request(server.url + path.removeprefix("/query"), timeout=120) if path.startswith("/query/api/") else (404, "")
+
+    with proxy(server, below_prefix) as url:
+        for path in ("/query", "/query/graph"):
+            assert all_times(Saved(tmp_path, T0, url + path, *PERIOD)) == EXPECTED
+
+
+def test_the_error_for_a_self_signed_certificate_names_the_setting(tmp_path):
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=test", "-keyout", "key", "-out", "cert"],
+                   cwd=tmp_path, check=True, capture_output=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(tmp_path / "cert", tmp_path / "key")
+    with tls.wrap_socket(socket.create_server(("127.0.0.1", 0)), server_side=True) as listener:
+        def shake_hands():
+            with contextlib.suppress(OSError):
+                listener.accept()
+
+        threading.Thread(target=shake_hands, daemon=True).start()
+        message = error(f"https://127.0.0.1:{listener.getsockname()[1]}")
+    assert "ca_file" in message and "check the URL" not in message
+
+
 def test_errors(server):
-    assert "no query API found (status 404); use the base URL" in error(server.url + "/graph")
-    assert "invalid URL" in error(server.url + "/graph?g0.expr=up")
+    assert "no query API found (status 404); use the base URL" in error(server.url + "/other/graph")
+    assert "invalid URL" in error(server.url.replace("//", "//ann:a/b@"))
     assert "neither a file nor a URL" in error(server.url.removeprefix("http://"))
     assert "found no firing alerts" in error(server.url, "--until=1d")
     assert "longer than 400 days" in error(server.url, "--since=2y")

@@ -69,6 +69,11 @@ static int get_matrix(struct query_server *s, const char *path, struct arena *a,
         return err_set(err, -E2BIG, "the response exceeds %zu MiB", response.body.max / MIB(1));
     if (rc < 0 && strstr(why.text, "timed out") != NULL)
         return err_set(err, -ETIMEDOUT, "%s; check the URL, or increase --timeout", why.text);
+    if (rc < 0 && strstr(why.text, "certificate") != NULL)
+        return err_set(err, -EIO,
+                       "%s; set tls_config in --http.config.file, with ca_file for a private CA or "
+                       "a self-signed certificate",
+                       why.text);
     if (rc < 0)
         return err_set(err, -EIO, "%s; check the URL", why.text);
     if (response.status != 200)
@@ -122,24 +127,56 @@ const struct json_view *server_find_data(const struct query_server *s, const cha
     return json_view_find(body, STR("data"));
 }
 
-int server_open(struct query_server *s, const struct cli_http *http, struct str url,
-                struct err *err)
+/* Returns the URL without the path of a view in the server's web interface. */
+static struct str without_view(struct str url)
+{
+    static const char *const views[] = {"/classic/graph", "/classic/alerts",
+                                        "/graph",         "/query",
+                                        "/alerts",        "/rules",
+                                        "/targets",       "/service-discovery",
+                                        "/status",        "/tsdb-status",
+                                        "/config",        "/flags",
+                                        "/stores",        "/vmui"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(views); i++) {
+        struct str base = str_sub(url, 0, url.n - strnlen(views[i], url.n));
+
+        if (str_ends(url, str_from(views[i])) && str_contains(base, STR("://")))
+            return base;
+    }
+    return url;
+}
+
+static int try_url(struct query_server *s, struct str url, struct err *err)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct matrix ignored;
+
+    if (cli_http_set_url(&s->http, url, err) < 0)
+        return -EINVAL;
+    return server_query(s, "ALERTS[1s]", clock_wall_ms(), scratch, &ignored, err);
+}
+
+int server_open(struct query_server *s, const struct cli_http *http, struct str url,
+                struct err *err)
+{
     struct str rest;
+    int rc;
 
     *s = (struct query_server){.http = *http};
     s->http.third_party = s->http.skip_parsing = true;
     if (cli_http_set_url(&s->http, url, err) < 0)
         return -EINVAL;
-    rest = str_from(s->http.url);
-    rest = str_sub(rest, str_find_char(rest, '/') + 2, rest.n);
-    if (rest.n == 0 || str_find_any(rest, 0, "?@") < rest.n)
+    url = str_from(s->http.url);
+    rest = str_sub(url, str_find_char(url, '/') + 2, url.n);
+    if (rest.n == 0 || str_contains(rest, STR("@")))
         return err_set(err, -EINVAL,
                        "invalid URL; " CHECK_URL ", and put credentials in --http.config.file");
-    s->name = arena_str(http->arena, str_sub(rest, 0, str_find_char(rest, '/'))).p;
-    if (server_query(s, "ALERTS[1s]", clock_wall_ms(), scratch, &ignored, err) < 0)
-        return err_wrap(err, "%s", s->name);
-    return 0;
+    s->name = arena_str(http->arena, str_sub(rest, 0, str_find_any(rest, 0, "/?"))).p;
+    /* The whole path comes first, because a proxy can serve the API below a path like /query. */
+    rc = try_url(s, str_sub(url, 0, str_find_char(url, '?')), err);
+    url = without_view(str_from(s->http.url));
+    if (rc < 0 && !str_eq_c(url, s->http.url))
+        rc = try_url(s, url, err);
+    return rc < 0 ? err_wrap(err, "%s", s->name) : 0;
 }
