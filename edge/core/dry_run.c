@@ -18,6 +18,7 @@ struct edge_dry_run {
     struct engine wrapper;
     struct engine *engine;
     struct edge_dry_run_options options;
+    struct dry_run_groups *groups; /* NULL if the caller does not observe notifications. */
     int64_t wake_wall_ms;
     uint64_t requests;
 };
@@ -50,23 +51,33 @@ static int64_t step(struct engine *wrapper, const struct engine_input *in, struc
     return wake;
 }
 
+static struct now now_at(const struct edge_dry_run *d, int64_t wall_ms)
+{
+    return (struct now){.mono_ms = MONO_ORIGIN_MS + wall_ms - d->options.start_wall_ms,
+                        .wall_ms = wall_ms};
+}
+
 /* Applies the input and commits its transactions. Fails if the edge replies with an error. */
 static int feed(struct edge_dry_run *d, int64_t wall_ms, struct engine_input in,
                 struct arena *scratch, struct err *err)
 {
-    int64_t mono_ms = MONO_ORIGIN_MS + wall_ms - d->options.start_wall_ms;
+    struct now now = now_at(d, wall_ms);
     struct engine_output o;
     int rc = 0;
 
     do {
-        in.now = (struct now){.mono_ms = mono_ms, .wall_ms = wall_ms};
+        in.now = now;
         o = engine_step(&d->wrapper, &in, scratch);
         if (o.replies_n > 0 && o.replies[0].status != 200)
             rc = err_set(err, -EINVAL, STR_FMT, STR_ARG(str_trim(o.replies[0].body)));
+        for (size_t i = 0; d->groups != NULL && i < o.ledger_n; i++) {
+            if (o.ledger[i].verdict == LEDGER_FIRING_CHANGED)
+                dry_run_groups_update(d->groups, o.ledger[i].fp, now, scratch);
+        }
         in = (struct engine_input){.kind = ENGINE_STORED, .stored = {o.txn, STORE_OK}};
         arena_reset(scratch);
     } while (o.rows_n > 0);
-    d->wake_wall_ms = wall_ms + min_i64(o.wake_mono_ms - mono_ms, SWEEP_MS);
+    d->wake_wall_ms = wall_ms + min_i64(o.wake_mono_ms - now.mono_ms, SWEEP_MS);
     return rc;
 }
 
@@ -96,6 +107,9 @@ struct edge_dry_run *edge_dry_run_new(const struct edge_dry_run_options *options
     edge_set_dry_run(edge_of(d->engine));
     for (size_t i = 0; i < ARRAY_SIZE(inputs); i++)
         (void)feed(d, options->start_wall_ms, inputs[i], scratch, NULL);
+    if (options->notifications.on_flush != NULL)
+        d->groups = dry_run_groups_new(edge_of(d->engine), options->notifications,
+                                       now_at(d, options->start_wall_ms));
     return d;
 }
 
@@ -103,18 +117,25 @@ void edge_dry_run_free(struct edge_dry_run *d)
 {
     if (d == NULL)
         return;
+    if (d->groups != NULL)
+        dry_run_groups_free(d->groups);
     engine_free(d->engine);
     free(d);
 }
 
 int64_t edge_dry_run_next_ms(const struct edge_dry_run *d)
 {
-    return d->wake_wall_ms;
+    int64_t flush_mono_ms = d->groups != NULL ? dry_run_groups_next_ms(d->groups) : TIME_NEVER;
+
+    return d->wake_wall_ms + min_i64(flush_mono_ms - now_at(d, d->wake_wall_ms).mono_ms, 0);
 }
 
 void edge_dry_run_tick(struct edge_dry_run *d, int64_t wall_ms, struct arena *scratch)
 {
-    (void)feed(d, wall_ms, (struct engine_input){.kind = ENGINE_TICK}, scratch, NULL);
+    if (wall_ms >= d->wake_wall_ms)
+        (void)feed(d, wall_ms, (struct engine_input){.kind = ENGINE_TICK}, scratch, NULL);
+    if (d->groups != NULL)
+        dry_run_groups_flush(d->groups, now_at(d, wall_ms), scratch);
 }
 
 int edge_dry_run_post(struct edge_dry_run *d, int64_t wall_ms, struct str alerts,

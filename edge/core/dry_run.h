@@ -4,6 +4,7 @@
  * succeeds immediately. The caller takes the place of the uplink and receives the spool's rows. */
 #pragma once
 
+#include "edge/core/dry_run_groups.h"
 #include "edge/core/edge.h"
 
 struct edge;
@@ -17,6 +18,7 @@ struct edge_dry_run_options {
     /* Receives a JSON object with the `rows` of a batch (docs/formats/federation.md). */
     void (*on_batch)(struct str batch, void *arg);
     void *arg;
+    struct dry_run_observer notifications; /* Optional. */
 };
 
 struct edge_dry_run *edge_dry_run_new(const struct edge_dry_run_options *options);
