@@ -64,10 +64,10 @@ def follow_backtest_guide(system, prometheus):
     finally:
         server.terminate()
         server.wait()
-    totals = "3 firings at 1 site would cause 2 pages and 1 night wake-up."
+    totals = "2 firings at 1 site would cause 2 pages and 1 night wake-up."
     assert totals in report
     html = system.read("/home/alice/report.html")
-    for part in ("<h1>3 firings would cause 2 pages</h1>", "<style", 'class="chart"', "NodeDown", "DiskFull", "</html>"):
+    for part in ("<h1>2 firings would cause 2 pages</h1>", "<style", 'class="chart"', "NodeDown", "DiskFull", "</html>"):
         assert part in html
 
     system.as_user("tocsinctl init setup --user alice; cp setup/g1/global.yml setup/dc1-e1/*.yml .; rm -r setup")

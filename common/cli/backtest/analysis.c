@@ -1,10 +1,10 @@
 #include "common/cli/backtest/analysis.h"
 
 #include "common/base/arrays.h"
-#include "common/base/hash.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/api/alert_truncate.h"
 #include "edge/core/alerts/forward_selection.h"
+#include "global/core/config/policy_reach.h"
 #include "global/core/paging/answers.h"
 #include "global/core/preview/dry_run.h"
 #include "global/core/report/wake_ups.h"
@@ -12,77 +12,20 @@
 struct watched_alert {
     uint64_t fp;
     struct finding *by_name, *root_only; /* `root_only` is NULL if a team owns the alert. */
-    const struct finding *unforwarded;   /* Caches the cause, which depends only on the labels. */
+    const struct finding *unforwarded;   /* The cause, or NULL if the alert is forwarded. */
+    bool is_routed;                      /* Today's routes send the alert to a pager. */
     const struct trace_firing *firing;   /* The latest firing, which the other members describe. */
     int64_t named_wall_ms;               /* TIME_NEVER until a page names the firing. */
-    const struct finding *cause;         /* Set if the firing has lasted without a page. */
+    const struct finding *cause;         /* Set if the firing had no page when it was checked. */
 };
-
-/* ---- findings ---- */
-
-static struct finding *find_or_add(struct analysis *a, struct findings *list, struct finding key)
-{
-    uint64_t hash =
-        hash_mix(hash_mix(str_hash(key.name), str_hash(key.severity)), str_hash(key.cause));
-    uint64_t position = id_map_find(&list->by_key, hash);
-
-    if (position == 0) {
-        key.cause = arena_str(a->arena, key.cause);
-        *VEC_PUSH(list) = arena_copy(a->arena, &key, sizeof(key));
-        position = list->n;
-        id_map_add(&list->by_key, hash, position);
-    }
-    return list->v[position - 1];
-}
 
 static struct finding *row_named(struct analysis *a, enum finding_list list, struct str name)
 {
-    return find_or_add(a, &a->lists[list],
-                       (struct finding){.name = name, .severity = STR_EMPTY, .cause = STR_EMPTY});
-}
-
-static void add_firing(struct finding *to, struct finding_example example)
-{
-    to->firings++;
-    for (size_t i = 0; i < FINDING_EXAMPLES_MAX; i++) {
-        struct finding_example other = to->examples[i];
-
-        if (example.ms > other.ms) {
-            to->examples[i] = example;
-            example = other;
-        }
-    }
-}
-
-static int compare_findings(const void *pa, const void *pb)
-{
-    const struct finding *a = *(struct finding *const *)pa, *b = *(struct finding *const *)pb;
-    const int orders[] = {COMPARE(a->kind, b->kind),
-                          COMPARE(severity_of(b->severity), severity_of(a->severity)),
-                          COMPARE(b->tally.pages, a->tally.pages),
-                          COMPARE(b->firings, a->firings),
-                          str_cmp(a->name, b->name),
-                          str_cmp(a->severity, b->severity)};
-
-    for (size_t i = 0; i < ARRAY_SIZE(orders); i++) {
-        if (orders[i] != 0)
-            return orders[i];
-    }
-    return str_cmp(a->cause, b->cause);
-}
-
-static void findings_clear(struct findings *list)
-{
-    VEC_CLEAR(list);
-    id_map_clear(&list->by_key);
+    return findings_get(a->arena, &a->lists[list],
+                        (struct finding){.name = name, .severity = STR_EMPTY, .cause = STR_EMPTY});
 }
 
 /* ---- firings ---- */
-
-static uint64_t alert_key(struct str site, uint64_t fp)
-{
-    return hash_mix(str_hash(site), fp);
-}
 
 /* An edge truncates oversized labels, which changes the fingerprint. */
 static uint64_t fingerprint_at_edge(struct labels labels, struct arena *scratch)
@@ -93,40 +36,100 @@ static uint64_t fingerprint_at_edge(struct labels labels, struct arena *scratch)
     return labels_fingerprint(api_truncate_alert(&in, scratch, &was_cut) ? in.labels : labels);
 }
 
+static const struct finding *keep_cause(struct analysis *a, struct labels labels,
+                                        struct cause cause, const struct buf *text)
+{
+    return findings_get(a->arena, &a->causes,
+                        (struct finding){.name = labels_get(labels, STR("alertname")),
+                                         .severity = labels_get(labels, STR("severity")),
+                                         .kind = cause.kind,
+                                         .level = cause.level,
+                                         .cause = buf_str(text)});
+}
+
 static void watch_alert(struct analysis *a, uint32_t index)
 {
     const struct backtest *b = a->backtest;
     const struct trace_alert *alert = &b->trace.alerts.v[index];
+    struct watched_alert *w = &a->alerts[index];
     struct str site = backtest_site_name(b, alert->site);
     struct str name = labels_get(alert->labels, STR("alertname"));
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct labels labels = labels_with(scratch, alert->labels, STR("site"), site);
     struct buf cause CLEARED = BUF_EMPTY;
 
-    a->alerts[index].fp = fingerprint_at_edge(alert->labels, scratch);
-    id_map_add(&a->alerts_by_key, alert_key(site, a->alerts[index].fp), index + 1);
-    a->alerts[index].by_name = row_named(a, LIST_NOISIEST, name);
-    if (b->global_path == NULL || team_owner(b->global, labels) != b->global->root ||
-        !forward_selects(b->edge->federation, b->edge->am->root, alert->labels))
+    w->fp = fingerprint_at_edge(alert->labels, scratch);
+    id_map_add(&a->alerts_by_key, backtest_alert_key(site, w->fp), index + 1);
+    w->by_name = row_named(a, LIST_NOISIEST, name);
+    w->is_routed = pagers_route(&b->pagers, b->edge->am->root, alert->labels, scratch) != NULL;
+    if (!forward_selects(b->edge->federation, b->edge->am->root, alert->labels)) {
+        w->unforwarded =
+            keep_cause(a, alert->labels, cause_of_unforwarded(b, alert->labels, &cause), &cause);
+        return;
+    }
+    if (b->global_path == NULL || team_owner(b->global, labels) != b->global->root)
         return;
     cause_of_unowned(b->global, labels, &cause);
-    a->alerts[index].root_only = find_or_add(
-        a, &a->lists[LIST_ROOT_ONLY],
-        (struct finding){
-            .name = name, .severity = STR_EMPTY, .kind = CAUSE_UNOWNED, .cause = buf_str(&cause)});
+    w->root_only = findings_get(a->arena, &a->lists[LIST_ROOT_ONLY],
+                                (struct finding){.name = name,
+                                                 .severity = STR_EMPTY,
+                                                 .kind = CAUSE_UNOWNED,
+                                                 .level = LEVEL_INFO,
+                                                 .cause = buf_str(&cause)});
+}
+
+static bool is_meant_to_page(const struct watched_alert *w)
+{
+    return w->unforwarded == NULL || w->unforwarded->level != LEVEL_NONPAGING;
+}
+
+static void list_firing(struct analysis *a, enum finding_list list, const struct finding *cause,
+                        const struct trace_firing *f, int64_t ms)
+{
+    finding_add_firing(findings_get(a->arena, &a->lists[list], *cause),
+                       (struct finding_example){f, ms});
+}
+
+static void compare_firing(struct analysis *a, const struct watched_alert *w, bool is_paged)
+{
+    const struct today_alert *today = &a->today.alerts[w->firing->alert];
+    struct labels labels = a->backtest->trace.alerts.v[w->firing->alert].labels;
+    int64_t ms = backtest_duration_ms(a->backtest, w->firing);
+    bool is_missed = !is_paged && w->cause != NULL;
+    /* The period can end before today's notification is due. */
+    bool is_pending = w->is_routed && !today->is_muted && w->firing->end_wall_ms == TIME_NEVER;
+    struct buf text CLEARED = BUF_EMPTY;
+
+    if (ms >= LASTING_MS && is_meant_to_page(w)) {
+        a->outages.all++;
+        a->outages.unpaged_today += !today->is_covered;
+        a->outages.unpaged_by_tocsin += is_missed;
+    }
+    if (is_missed && (w->unforwarded != NULL ? today->is_notified : today->is_paged))
+        list_firing(a, LIST_ONLY_TODAY, w->cause, w->firing, ms);
+    if (is_paged && !today->is_notified && !is_pending) {
+        struct cause cause = cause_of_unnotified(a->backtest, labels, today->is_muted, &text);
+
+        list_firing(a, LIST_ONLY_TOCSIN, keep_cause(a, labels, cause, &text), w->firing, ms);
+    }
 }
 
 static void conclude_firing(struct analysis *a, const struct watched_alert *w)
 {
-    if (w->cause == NULL)
+    if (w->firing == NULL)
         return;
     bool is_paged = w->named_wall_ms < w->firing->end_wall_ms;
-    int64_t waited_ms = is_paged ? w->named_wall_ms - w->firing->start_wall_ms
-                                 : backtest_duration_ms(a->backtest, w->firing);
+    int64_t ms = backtest_duration_ms(a->backtest, w->firing);
+    int64_t waited_ms = w->named_wall_ms - w->firing->start_wall_ms;
 
-    if (!is_paged || waited_ms > LASTING_MS)
-        add_firing(find_or_add(a, &a->lists[is_paged ? LIST_LATE : LIST_UNPAGED], *w->cause),
-                   (struct finding_example){w->firing, waited_ms});
+    if (a->backtest->pagers.n > 0)
+        compare_firing(a, w, is_paged);
+    if (w->cause == NULL || ms < LASTING_MS)
+        return;
+    if (!is_paged)
+        list_firing(a, LIST_UNPAGED, w->cause, w->firing, ms);
+    else if (waited_ms > LASTING_MS)
+        list_firing(a, LIST_LATE, w->cause, w->firing, waited_ms);
 }
 
 void analysis_on_start(struct analysis *a, const struct trace_firing *f)
@@ -137,9 +140,12 @@ void analysis_on_start(struct analysis *a, const struct trace_firing *f)
         watch_alert(a, f->alert);
     else
         conclude_firing(a, w);
+    today_on_start(&a->today, f, w->firing);
     w->firing = f;
     w->named_wall_ms = TIME_NEVER;
-    w->cause = NULL;
+    w->cause = w->unforwarded;
+    a->forwarded_firings += w->unforwarded == NULL;
+    a->nonpaging_firings += !is_meant_to_page(w);
     w->by_name->firings++;
     if (w->root_only != NULL)
         w->root_only->firings++;
@@ -158,31 +164,62 @@ static bool is_in_earlier_page(const struct global *g, const struct report *repo
     return report->covered && !i->rule->ack_covers_all;
 }
 
-void analysis_on_lasting(struct analysis *a, const struct trace_firing *f, const struct edge *e,
-                         const struct dry_run *global)
+/* Checks the first `steps` of the team's policy. An escalation skips a schedule that has no one on
+ * call, so a gap need not delay any page. */
+static void note_schedule_gaps(struct analysis *a, const struct global *g, const struct team *team,
+                               size_t steps, int64_t wall_ms)
+{
+    struct reach reach = {0};
+
+    for (size_t i = 0; i < steps && i < team->policy->steps_n; i++)
+        reach_add_step(&reach, team, &team->policy->steps[i]);
+    VEC_EACH (&reach.schedules, const struct schedule *, s) {
+        int64_t *first_ms = &a->skipped_wall_ms[*s - a->backtest->global->schedules];
+        struct shift shift = on_call(g, *s);
+
+        if (*first_ms == 0 && shift.people.n == 0 && !shift.intended_gap)
+            *first_ms = wall_ms;
+    }
+    reach_clear(&reach);
+}
+
+static void explain_if_unpaged(struct analysis *a, const struct trace_firing *f,
+                               const struct edge *e, const struct dry_run *global)
 {
     const struct trace_alert *alert = &a->backtest->trace.alerts.v[f->alert];
     struct watched_alert *w = &a->alerts[f->alert];
-    struct finding key = {.name = w->by_name->name,
-                          .severity = labels_get(alert->labels, STR("severity"))};
     struct buf text CLEARED = BUF_EMPTY;
     const struct report *report;
+    struct cause cause;
 
-    a->lasting_firings++;
-    w->cause = w->unforwarded;
     if (w->named_wall_ms != TIME_NEVER || w->cause != NULL)
         return;
     report = dry_run_report(global, backtest_site_name(a->backtest, alert->site), w->fp);
     if (report == NULL)
-        key.kind = cause_of_unforwarded(a->backtest, alert->labels, &text);
+        cause = cause_of_unforwarded(a->backtest, alert->labels, &text);
     else if (is_in_earlier_page(dry_run_node(global), report))
         return;
     else
-        key.kind = cause_of_unpaged(e, alert->labels, dry_run_node(global), report, &text);
-    key.cause = buf_str(&text);
-    w->cause = find_or_add(a, &a->causes, key);
-    if (report == NULL)
-        w->unforwarded = w->cause;
+        cause =
+            cause_of_unpaged(a->backtest, e, alert->labels, dry_run_node(global), report, &text);
+    w->cause = keep_cause(a, alert->labels, cause, &text);
+    if (report != NULL && cause.kind == CAUSE_NO_RECIPIENT)
+        note_schedule_gaps(a, dry_run_node(global), report->incident->team, SIZE_MAX,
+                           dry_run_now(global));
+}
+
+void analysis_on_lasting(struct analysis *a, const struct trace_firing *f, const struct edge *e,
+                         const struct dry_run *global)
+{
+    a->lasting_firings++;
+    explain_if_unpaged(a, f, e, global);
+}
+
+void analysis_on_end(struct analysis *a, const struct trace_firing *f, const struct edge *e,
+                     const struct dry_run *global)
+{
+    if (a->today.alerts[f->alert].is_paged && backtest_duration_ms(a->backtest, f) < LASTING_MS)
+        explain_if_unpaged(a, f, e, global);
 }
 
 /* ---- pages ---- */
@@ -202,8 +239,9 @@ static struct named_alerts alerts_in_page(const struct analysis *a, const struct
     const struct report *report;
 
     TAILQ_FOREACH (report, &page->incident->holding, holding_link) {
-        uint64_t position = id_map_find(
-            &a->alerts_by_key, alert_key(str_from(report->stream->site->name), report->fp));
+        uint64_t position =
+            id_map_find(&a->alerts_by_key,
+                        backtest_alert_key(str_from(report->stream->site->name), report->fp));
 
         if (position == 0 || (message != NULL && !report_is_in_set(g, report, &message->firings)))
             continue;
@@ -220,7 +258,8 @@ static int64_t local_ms(const struct analysis *a, int64_t wall_ms)
 }
 
 /* The pages of a digest arrive consecutively. */
-static void track_message(struct analysis *a, const struct dry_run_page *page)
+static void track_message(struct analysis *a, const struct dry_run_page *page,
+                          struct finding *recipient)
 {
     const struct global_config *c = a->backtest->global;
     struct str zone = person_time_zone(c, page->user);
@@ -230,6 +269,7 @@ static void track_message(struct analysis *a, const struct dry_run_page *page)
                                            .continues_open_page = page->continues_open_page};
     bool same_recipient =
         page->user == a->message.user && page->integration == a->message.integration;
+    bool wakes = false;
 
     if (page->digest != 0 && page->digest == a->message.digest && same_recipient)
         return;
@@ -238,9 +278,10 @@ static void track_message(struct analysis *a, const struct dry_run_page *page)
     a->message.user = page->user;
     a->message.integration = page->integration;
     a->message.at_night = is_night(zone, page->wall_ms, cli_interval_zones());
-    a->message.wakes =
-        page->user != NULL && page_wakes_up(&personal, zone, cli_interval_zones(),
-                                            &a->awake_until_ms[page->user - c->users]);
+    if (page->user != NULL || is_paging_integration(page->integration))
+        wakes = page_wakes_up(&personal, zone, cli_interval_zones(), &recipient->awake_until_ms);
+    a->message.wakes = wakes && page->user != NULL;
+    a->shared_wake_ups += wakes && page->user == NULL;
 }
 
 /* The message counts as recovered only if that is true in every call for it. */
@@ -310,7 +351,9 @@ void analysis_on_page(struct analysis *a, const struct global *g, const struct d
     int64_t day = clamp_i64(local / MS_PER_DAY - a->first_day, 0, (int64_t)a->days_n - 1);
     bool recovered;
 
-    track_message(a, page);
+    track_message(a, page, recipient);
+    note_schedule_gaps(a, g, page->team, page->at.team == page->team ? page->at.step : SIZE_MAX,
+                       page->wall_ms);
     recovered = count_alerts(a, &named, page->wall_ms);
     count_message(a, &a->total, recovered);
     count_message(a, &recipient->tally, recovered);
@@ -335,7 +378,8 @@ struct analysis *analysis_new(const struct backtest *b)
     a->days_n = (size_t)max_i64(last_day - a->first_day, 0) + 1;
     a->days = ARENA_ARRAY(a->arena, struct page_tally, a->days_n);
     a->alerts = ARENA_ARRAY(a->arena, struct watched_alert, b->trace.alerts.n);
-    a->awake_until_ms = ARENA_ARRAY(a->arena, int64_t, b->global->users_n);
+    a->skipped_wall_ms = ARENA_ARRAY(a->arena, int64_t, b->global->schedules_n);
+    today_init(&a->today, b, &a->alerts_by_key);
     json_writer_init(&a->pages_writer, &a->pages);
     json_open_array(&a->pages_writer);
     return a;
@@ -347,13 +391,12 @@ void analysis_finish(struct analysis *a)
 
     for (size_t i = 0; i < a->backtest->trace.alerts.n; i++)
         conclude_firing(a, &a->alerts[i]);
-    for (struct findings *list = a->lists; list < a->lists + FINDING_LISTS; list++) {
-        if (list->n > 0)
-            qsort(list->v, list->n, sizeof(struct finding *), compare_findings);
-    }
+    for (size_t i = 0; i < FINDING_LISTS; i++)
+        findings_sort(&a->lists[i]);
     while (noisiest->n > 0 && noisiest->v[noisiest->n - 1]->tally.pages == 0)
         noisiest->n--;
     json_close_array(&a->pages_writer);
+    today_finish(&a->today);
 }
 
 void analysis_free(struct analysis *a)
@@ -362,6 +405,7 @@ void analysis_free(struct analysis *a)
         findings_clear(&a->lists[i]);
     findings_clear(&a->causes);
     id_map_clear(&a->alerts_by_key);
+    today_clear(&a->today);
     buf_clear(&a->pages);
     arena_free(a->arena);
     free(a);

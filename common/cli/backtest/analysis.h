@@ -1,42 +1,15 @@
 /* Observes a backtest. It counts the pages, and finds the lasting firings that no page names in
- * time. */
+ * time and the firings that only tocsin or only today's routes page for. */
 #pragma once
 
-#include "common/base/id_map.h"
 #include "common/base/json/json.h"
-#include "common/cli/backtest/causes.h"
+#include "common/cli/backtest/findings.h"
+#include "common/cli/backtest/today.h"
 
-#define FINDING_EXAMPLES_MAX 3
 #define HOURS_PER_DAY 24
 
 struct dry_run;
 struct dry_run_page;
-
-/* A message counts once in each tally, even if it is a digest or names several alerts. */
-struct page_tally {
-    uint64_t pages, night_pages, wake_ups, recovered_pages;
-    uint64_t last_message;
-    bool last_recovered;
-};
-
-/* A row of the report. The members up to `cause` identify it, and only `name` is always set. */
-struct finding {
-    struct str name, severity;
-    enum cause_kind kind;
-    struct str cause;
-    struct page_tally tally;
-    uint64_t firings;
-    struct finding_example {
-        const struct trace_firing *firing;
-        int64_t ms;
-    } examples[FINDING_EXAMPLES_MAX]; /* The longest come first. Unused elements are zero. */
-};
-
-struct findings {
-    struct finding **v;
-    size_t n, cap;
-    struct id_map by_key;
-};
 
 enum finding_list {
     LIST_TEAMS,
@@ -46,6 +19,8 @@ enum finding_list {
     LIST_UNPAGED,
     LIST_LATE,
     LIST_ROOT_ONLY,
+    LIST_ONLY_TODAY,
+    LIST_ONLY_TOCSIN,
     FINDING_LISTS
 };
 
@@ -55,7 +30,14 @@ struct analysis {
     struct page_tally total, hours[HOURS_PER_DAY], *days;
     int64_t first_day; /* The local date of days[0], in days since 1970. */
     size_t days_n;
-    uint64_t lasting_firings;
+    uint64_t lasting_firings, forwarded_firings, nonpaging_firings;
+    uint64_t shared_wake_ups; /* Through shared receivers with a paging integration. */
+    /* The lasting firings that are meant to page, and how many each side omits. */
+    struct {
+        uint64_t all, unpaged_today, unpaged_by_tocsin;
+    } outages;
+    struct today today;
+    int64_t *skipped_wall_ms; /* By schedule index, when an incident first met a gap, or 0. */
     struct buf pages; /* A JSON array, which is empty unless the backtest lists its pages. */
 
     /* The remaining members are private. */
@@ -64,7 +46,6 @@ struct analysis {
     struct id_map alerts_by_key;
     struct findings causes;
     struct json_writer pages_writer;
-    int64_t *awake_until_ms; /* By user index. */
     struct {
         uint64_t number, digest;
         const struct person *user;
@@ -80,6 +61,9 @@ void analysis_on_start(struct analysis *a, const struct trace_firing *f);
 /* Call it just before the firing has lasted for LASTING_MS. `e` is the edge of its site. */
 void analysis_on_lasting(struct analysis *a, const struct trace_firing *f, const struct edge *e,
                          const struct dry_run *global);
+/* Call it before the edge receives the resolved alert. */
+void analysis_on_end(struct analysis *a, const struct trace_firing *f, const struct edge *e,
+                     const struct dry_run *global);
 void analysis_on_page(struct analysis *a, const struct global *g, const struct dry_run_page *page);
 /* Completes and sorts the lists. */
 void analysis_finish(struct analysis *a);

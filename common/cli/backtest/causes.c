@@ -9,10 +9,12 @@
 #include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
+#include "global/core/config/policy_reach.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/inhibition/inhibition.h"
 #include "global/core/inhibition/rule_index.h"
+#include "global/core/oncall/overrides.h"
 #include "global/core/paging/pages.h"
 
 const char *cause_kind_name(enum cause_kind kind)
@@ -25,9 +27,20 @@ const char *cause_kind_name(enum cause_kind kind)
                                         [CAUSE_MUTED] = "muted",
                                         [CAUSE_OUTSIDE_HOURS] = "support_hours",
                                         [CAUSE_NOT_FORWARDED] = "not_forwarded",
+                                        [CAUSE_NOT_ROUTED] = "not_routed",
                                         [CAUSE_UNOWNED] = "unowned"};
 
     return names[kind];
+}
+
+const char *cause_level_name(enum cause_level level)
+{
+    static const char *const names[] = {[LEVEL_ERROR] = "error",
+                                        [LEVEL_WARNING] = "warning",
+                                        [LEVEL_INFO] = "info",
+                                        [LEVEL_NONPAGING] = "nonpaging"};
+
+    return names[level];
 }
 
 /* ---- typos ---- */
@@ -98,83 +111,163 @@ static void add_typo(struct buf *text, struct typo typo)
     buf_add_fmt(text, ". Check for a typo.");
 }
 
-/* ---- forwarding ---- */
+/* ---- routes and forwarding ---- */
 
-static bool would_forward(const struct federation_config *f, struct route route,
-                          struct labels labels, struct arena *a)
+static bool would_page(const struct pagers *p, struct route route, struct labels labels,
+                       struct arena *a)
 {
     route.matchers.n = 0;
-    return forward_routes(f, &route, labels, a).n > 0;
+    return pagers_route(p, &route, labels, a) != NULL;
 }
 
-/* Returns a route below `parent` that would forward the alert without its typo, or NULL. */
-static const struct route *find_mistyped_route(const struct federation_config *f,
-                                               const struct route *parent, struct labels labels,
-                                               struct arena *a, struct typo *ret)
+/* Returns a route below `parent` that would page for the alert without its typo, or NULL. */
+static const struct route *find_mistyped_route(const struct pagers *p, const struct route *parent,
+                                               struct labels labels, struct arena *a,
+                                               struct typo *ret)
 {
     for (size_t i = 0; i < parent->children_n; i++) {
         const struct route *child = parent->children[i], *found;
 
         if (matchers_match(&child->matchers, labels)) {
-            found = find_mistyped_route(f, child, labels, a, ret);
+            found = find_mistyped_route(p, child, labels, a, ret);
             if (found != NULL || !child->continue_matching)
                 return found;
-        } else if (find_typo(&child->matchers, labels, ret) &&
-                   would_forward(f, *child, labels, a)) {
+        } else if (find_typo(&child->matchers, labels, ret) && would_page(p, *child, labels, a)) {
             return child;
         }
     }
     return NULL;
 }
 
-enum cause_kind cause_of_unforwarded(const struct backtest *b, struct labels labels,
-                                     struct buf *text)
+static bool add_route_typo(const struct pagers *p, const struct route *root, struct labels labels,
+                           struct arena *a, struct buf *text)
+{
+    struct typo typo;
+    const struct route *route = find_mistyped_route(p, root, labels, a, &typo);
+
+    if (route == NULL)
+        return false;
+    buf_add_fmt(text, "The route on line %d of the Alertmanager file", route->line);
+    add_typo(text, typo);
+    return true;
+}
+
+/* Begins with the last route, because the others have not prevented a later route from matching. */
+static void add_routes(struct route_list routes, const char *problem, struct buf *text)
+{
+    const struct route *last = routes.v[routes.n - 1];
+
+    buf_add_fmt(text,
+                "The route on line %d of the Alertmanager file leads to the receiver " STR_FMT
+                ", which %s.",
+                last->line, STR_ARG(last->receiver->name), problem);
+    for (size_t i = 0; i + 1 < routes.n; i++)
+        buf_add_fmt(text, " The same applies to " STR_FMT " (line %d).",
+                    STR_ARG(routes.v[i]->receiver->name), routes.v[i]->line);
+    if (last->continue_matching)
+        buf_add_fmt(text, " No later route matches, and \"continue\" does not fall back to the "
+                          "parent route's receiver.");
+}
+
+static enum cause_kind add_selection(const struct backtest *b, struct labels labels,
+                                     struct arena *a, struct buf *text)
 {
     const struct federation_config *f = b->edge->federation;
-    bool uses_routes = f->forward_receivers.n > 0;
-    struct arena *a CLEARED_ARENA = arena_new(0);
-    const struct route *route;
+    const struct pagers selected = {f->forward_receivers.is_named, f->forward_receivers.n};
     struct typo typo;
 
-    if ((!uses_routes || f->has_forward_matchers) && find_typo(&f->forward, labels, &typo)) {
+    if ((selected.n == 0 || f->has_forward_matchers) && find_typo(&f->forward, labels, &typo)) {
         buf_add_fmt(text, "The setting forward.matchers");
         add_typo(text, typo);
         return CAUSE_TYPO;
     }
-    if (!uses_routes) {
+    if (selected.n == 0) {
         buf_add_fmt(text, "Only alerts that match ");
         matchers_add_text(text, &f->forward);
         buf_add_fmt(text, " are forwarded for paging.");
         return CAUSE_NOT_FORWARDED;
     }
-    route = find_mistyped_route(f, b->edge->am->root, labels, a, &typo);
-    if (route != NULL) {
-        buf_add_fmt(text, "The route on line %d of the Alertmanager file", route->line);
-        add_typo(text, typo);
+    if (add_route_typo(&selected, b->edge->am->root, labels, a, text))
         return CAUSE_TYPO;
-    }
-    route = route_match(b->edge->am->root, labels, a).v[0];
-    buf_add_fmt(text,
-                "The route on line %d of the Alertmanager file leads to the receiver " STR_FMT
-                ", which is not in forward.receivers.",
-                route->line, STR_ARG(route->receiver->name));
+    add_routes(route_match(b->edge->am->root, labels, a),
+               b->follows_routes ? "is not a pager" : "is not in forward.receivers", text);
     return CAUSE_NOT_FORWARDED;
+}
+
+struct cause cause_of_unforwarded(const struct backtest *b, struct labels labels, struct buf *text)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    enum cause_kind kind = add_selection(b, labels, a, text);
+    const struct route *today = pagers_route(&b->pagers, b->edge->am->root, labels, a);
+    bool is_critical = str_eq_c(labels_get(labels, STR("severity")), "critical");
+
+    if (today != NULL)
+        buf_add_fmt(text, " Today, the route on line %d sends the alert to " STR_FMT ".",
+                    today->line, STR_ARG(today->receiver->name));
+    if (today != NULL || kind == CAUSE_TYPO)
+        return (struct cause){kind, LEVEL_ERROR};
+    return (struct cause){kind, is_critical ? LEVEL_INFO : LEVEL_NONPAGING};
+}
+
+struct cause cause_of_unnotified(const struct backtest *b, struct labels labels, bool is_muted,
+                                 struct buf *text)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct route *root = b->edge->am->root,
+                       *route = pagers_route(&b->pagers, root, labels, a);
+
+    if (is_muted) {
+        buf_add_fmt(text, "Today, the alert is inhibited or muted when its notification is due.");
+        return (struct cause){CAUSE_MUTED, LEVEL_INFO};
+    }
+    if (route != NULL) {
+        buf_add_fmt(text,
+                    "Today, the firing ends during the group_wait or group_interval of the route "
+                    "on line %d.",
+                    route->line);
+        return (struct cause){CAUSE_WAITING, LEVEL_INFO};
+    }
+    if (add_route_typo(&b->pagers, root, labels, a, text))
+        return (struct cause){CAUSE_TYPO, LEVEL_ERROR};
+    add_routes(route_match(root, labels, a), "is not a pager", text);
+    return (struct cause){CAUSE_NOT_ROUTED, LEVEL_WARNING};
 }
 
 /* ---- suppression ---- */
 
-static void add_rule_scope(struct buf *text, const struct inhibit_rule *rule, struct labels labels)
+/* Returns LEVEL_WARNING if no label ties the target to its source. */
+static enum cause_level add_rule_scope(struct buf *text, const struct inhibit_rule *rule,
+                                       struct labels labels)
 {
+    enum cause_level level = LEVEL_WARNING;
+
     if (rule->equal_n == 0)
         buf_add_fmt(text, " The rule has no \"equal\" labels, so one source inhibits all targets.");
     for (size_t i = 0; i < rule->equal_n; i++) {
         if (labels_get(labels, rule->equal[i]).n == 0)
             buf_add_fmt(text, " Neither alert has the label " STR_FMT ", which counts as equal.",
                         STR_ARG(rule->equal[i]));
+        else
+            level = LEVEL_INFO;
     }
+    return level;
 }
 
-static bool add_edge_inhibition(const struct edge *e, struct labels labels, struct buf *text)
+static bool add_other_site(const char *label, const struct alert *source, struct labels target,
+                           struct buf *text)
+{
+    if (label == NULL || source == NULL ||
+        str_eq(alert_label(source, str_from(label)), labels_get(target, str_from(label))))
+        return false;
+    buf_add_fmt(text,
+                " The two alerts differ in the label %s. If that label names your sites, this "
+                "inhibition would not happen, so use --site-label=%s.",
+                label, label);
+    return true;
+}
+
+static bool add_edge_inhibition(const struct backtest *b, const struct edge *e,
+                                struct labels labels, struct buf *text, enum cause_level *ret_level)
 {
     const struct inhibit_rules *rules = &edge_config(e)->am->inhibit;
     struct inhibit_result found;
@@ -189,12 +282,14 @@ static bool add_edge_inhibition(const struct edge *e, struct labels labels, stru
     buf_add_fmt(text,
                 "Inhibited by " STR_FMT " through the rule on line %d of the Alertmanager file.",
                 STR_ARG(name), rules->lines[found.rule]);
-    add_rule_scope(text, &rules->v[found.rule], labels);
+    *ret_level = add_other_site(b->likely_site_label, source, labels, text)
+                     ? LEVEL_WARNING
+                     : add_rule_scope(text, &rules->v[found.rule], labels);
     return true;
 }
 
 static bool add_global_inhibition(const struct global *g, const struct report *report,
-                                  struct buf *text)
+                                  struct buf *text, enum cause_level *ret_level)
 {
     struct index_matches sources = {0};
     bool found;
@@ -206,13 +301,25 @@ static bool add_global_inhibition(const struct global *g, const struct report *r
 
         buf_add_fmt(text, "Inhibited by the incident \"%s\" through the global rule " STR_FMT ".",
                     sources.v[0].entry->incident->title, STR_ARG(rule->name));
-        add_rule_scope(text, rule->rule, report->s.labels);
+        *ret_level = add_rule_scope(text, rule->rule, report->s.labels);
     }
     VEC_CLEAR(&sources);
     return found;
 }
 
 /* ---- escalation ---- */
+
+static void add_schedule_gaps(const struct global *g, const struct team *team, struct buf *text)
+{
+    struct reach reach = {0};
+
+    reach_add_policy(&reach, team);
+    VEC_EACH (&reach.schedules, const struct schedule *, s) {
+        if (on_call(g, *s).people.n == 0)
+            buf_add_fmt(text, " The schedule " STR_FMT " has no one on call.", STR_ARG((*s)->name));
+    }
+    reach_clear(&reach);
+}
 
 static enum cause_kind add_escalation(const struct global *g, const struct report *report,
                                       struct buf *text)
@@ -231,7 +338,10 @@ static enum cause_kind add_escalation(const struct global *g, const struct repor
                     i->rule_name);
         return CAUSE_ACKNOWLEDGED;
     }
-    if (incident_is_at_wait_step(i) || (incident_acked(i) && i->team->policy->steps[0].wait)) {
+    if (group_wait_is_running(g, i)) {
+        buf_add_fmt(text, "The first page waits for tocsin's group_wait.");
+    } else if (incident_is_at_wait_step(i) ||
+               (incident_acked(i) && i->team->policy->steps[0].wait)) {
         buf_add_fmt(text, "The policy " STR_FMT " begins with a wait step.",
                     STR_ARG(i->team->policy->name));
     } else if (!TAILQ_EMPTY(&i->pages)) {
@@ -239,6 +349,7 @@ static enum cause_kind add_escalation(const struct global *g, const struct repor
     } else if (i->facts.messages.n == 0) {
         buf_add_fmt(text, "The policy " STR_FMT " of team " STR_FMT " reaches no one at that time.",
                     STR_ARG(i->team->policy->name), STR_ARG(i->team->name));
+        add_schedule_gaps(g, i->team, text);
         return CAUSE_NO_RECIPIENT;
     } else if (incident_acked(i)) {
         buf_add_fmt(text, "The alert joins an acknowledged incident, and waits for the next page "
@@ -246,29 +357,34 @@ static enum cause_kind add_escalation(const struct global *g, const struct repor
     } else {
         buf_add_fmt(text, "The alert joins an incident whose last page is unanswered, and waits "
                           "for the answer or the next escalation step.");
+        add_schedule_gaps(g, i->team, text);
     }
     if (report->suppression.ended_wall_ms > report->s.starts_wall_ms)
         buf_add_fmt(text, " Before that, the alert is inhibited or muted.");
     return CAUSE_WAITING;
 }
 
-enum cause_kind cause_of_unpaged(const struct edge *e, struct labels labels, const struct global *g,
-                                 const struct report *report, struct buf *text)
+struct cause cause_of_unpaged(const struct backtest *b, const struct edge *e, struct labels labels,
+                              const struct global *g, const struct report *report, struct buf *text)
 {
     const struct str muted = STR("muted:"), suppressed = report->s.suppressed;
+    enum cause_level level = LEVEL_INFO;
+    enum cause_kind kind;
 
-    if (add_edge_inhibition(e, labels, text) || add_global_inhibition(g, report, text))
-        return CAUSE_INHIBITED;
+    if (add_edge_inhibition(b, e, labels, text, &level) ||
+        add_global_inhibition(g, report, text, &level))
+        return (struct cause){CAUSE_INHIBITED, level};
     if (str_eq_c(suppressed, FORWARD_WAIT_CAUSE)) {
         buf_add_fmt(text, "The alert waits for the group_wait of its route.");
-        return CAUSE_WAITING;
+        return (struct cause){CAUSE_WAITING, LEVEL_INFO};
     }
     if (str_starts(suppressed, muted)) {
         buf_add_fmt(text, "The alert's route is muted because of the time interval " STR_FMT ".",
                     STR_ARG(str_sub(suppressed, muted.n, suppressed.n)));
-        return CAUSE_MUTED;
+        return (struct cause){CAUSE_MUTED, LEVEL_INFO};
     }
-    return add_escalation(g, report, text);
+    kind = add_escalation(g, report, text);
+    return (struct cause){kind, kind == CAUSE_NO_RECIPIENT ? LEVEL_ERROR : LEVEL_INFO};
 }
 
 /* ---- ownership ---- */

@@ -8,7 +8,14 @@ struct edge;
 struct global;
 struct report;
 
-/* In the order of the report, which begins with the likeliest errors. */
+/* The report is sorted by level and then by kind. */
+enum cause_level {
+    LEVEL_ERROR,    /* The configuration is probably wrong. */
+    LEVEL_WARNING,  /* It may be wrong. */
+    LEVEL_INFO,     /* A setting has its usual effect. */
+    LEVEL_NONPAGING /* The alert is not meant to page. */
+};
+
 enum cause_kind {
     CAUSE_TYPO,
     CAUSE_INHIBITED,
@@ -18,14 +25,24 @@ enum cause_kind {
     CAUSE_MUTED,
     CAUSE_OUTSIDE_HOURS,
     CAUSE_NOT_FORWARDED,
+    CAUSE_NOT_ROUTED,
     CAUSE_UNOWNED
 };
 
-const char *cause_kind_name(enum cause_kind kind);
+struct cause {
+    enum cause_kind kind;
+    enum cause_level level;
+};
 
-enum cause_kind cause_of_unforwarded(const struct backtest *b, struct labels labels,
-                                     struct buf *text);
+const char *cause_kind_name(enum cause_kind kind);
+const char *cause_level_name(enum cause_level level);
+
+struct cause cause_of_unforwarded(const struct backtest *b, struct labels labels, struct buf *text);
 /* `labels` are the alert's labels at the edge, and `report` must have an incident. */
-enum cause_kind cause_of_unpaged(const struct edge *e, struct labels labels, const struct global *g,
-                                 const struct report *report, struct buf *text);
+struct cause cause_of_unpaged(const struct backtest *b, const struct edge *e, struct labels labels,
+                              const struct global *g, const struct report *report,
+                              struct buf *text);
+/* Explains why today's routes send a firing to no pager. */
+struct cause cause_of_unnotified(const struct backtest *b, struct labels labels, bool is_muted,
+                                 struct buf *text);
 void cause_of_unowned(const struct global_config *c, struct labels labels, struct buf *text);

@@ -5,5 +5,9 @@
 #include "common/cli/backtest/analysis.h"
 
 void backtest_json_add(struct buf *b, const struct analysis *a);
-/* Prints at most `limit` rows of each section, but all listed pages. */
-void backtest_text_print(const struct json_view *report, size_t limit);
+/* These functions write the lists of sentences that begin and end the report. */
+void backtest_put_hints(struct json_writer *w, const struct analysis *a);
+void backtest_put_assumptions(struct json_writer *w, const struct backtest *b);
+/* Prints at most `limit` rows of each section, but all listed pages. The last `nonpaging_rows` rows
+ * of "unpaged" are omitted. */
+void backtest_text_print(const struct json_view *report, size_t nonpaging_rows, size_t limit);

@@ -1,14 +1,6 @@
-#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
 #include "common/cli/backtest/report.h"
 #include "common/cli/lib/time_args.h"
-#include "global/core/report/wake_ups.h"
-
-#define STATED_GAPS_MAX 10
-
-static struct str zone_name(const struct backtest *b)
-{
-    return b->global->time_zone.n > 0 ? b->global->time_zone : STR("UTC");
-}
 
 static void put_tally(struct json_writer *w, const struct page_tally *t)
 {
@@ -19,10 +11,12 @@ static void put_tally(struct json_writer *w, const struct page_tally *t)
 static void put_totals(struct json_writer *w, const struct analysis *a)
 {
     const struct trace *t = &a->backtest->trace;
-    uint64_t unpaged = 0, unforwarded = 0, late = 0;
+    uint64_t unpaged = 0, unforwarded = 0, late = 0, missed = 0;
 
     VEC_EACH (&a->lists[LIST_UNPAGED], struct finding *, f) {
         unpaged += (*f)->firings;
+        if ((*f)->level != LEVEL_NONPAGING)
+            missed += (*f)->firings;
         if ((*f)->kind == CAUSE_NOT_FORWARDED || (*f)->kind == CAUSE_TYPO)
             unforwarded += (*f)->firings;
     }
@@ -31,7 +25,9 @@ static void put_totals(struct json_writer *w, const struct analysis *a)
     json_key_object(w, "totals");
     JSON_PUT(w, KV("sites", t->sites.n), KV("alerts", t->alerts.n), KV("firings", t->firings.n),
              KV("lasting_firings", a->lasting_firings), KV("unpaged_firings", unpaged),
-             KV("unforwarded_firings", unforwarded), KV("late_firings", late));
+             KV("unforwarded_firings", unforwarded), KV("late_firings", late),
+             KV("forwarded_firings", a->forwarded_firings),
+             KV("nonpaging_firings", a->nonpaging_firings), KV("missed_firings", missed));
     put_tally(w, &a->total);
     json_close_object(w);
 }
@@ -55,10 +51,15 @@ static void put_examples(struct json_writer *w, const struct backtest *b, const 
 
 static void put_list(struct json_writer *w, const struct analysis *a, enum finding_list list)
 {
-    static const char *const keys[] = {
-        [LIST_TEAMS] = "teams",        [LIST_PEOPLE] = "people",   [LIST_RECEIVERS] = "receivers",
-        [LIST_NOISIEST] = "noisiest",  [LIST_UNPAGED] = "unpaged", [LIST_LATE] = "late",
-        [LIST_ROOT_ONLY] = "root_only"};
+    static const char *const keys[] = {[LIST_TEAMS] = "teams",
+                                       [LIST_PEOPLE] = "people",
+                                       [LIST_RECEIVERS] = "receivers",
+                                       [LIST_NOISIEST] = "noisiest",
+                                       [LIST_UNPAGED] = "unpaged",
+                                       [LIST_LATE] = "late",
+                                       [LIST_ROOT_ONLY] = "root_only",
+                                       [LIST_ONLY_TODAY] = "only_today",
+                                       [LIST_ONLY_TOCSIN] = "only_tocsin"};
 
     json_key_array(w, keys[list]);
     for (size_t i = 0; i < a->lists[list].n; i++) {
@@ -70,8 +71,9 @@ static void put_list(struct json_writer *w, const struct analysis *a, enum findi
         else
             json_put_str(w, "name", f->name);
         if (f->cause.n > 0)
-            JSON_PUT(w, KV("kind", cause_kind_name(f->kind)), KV("cause", f->cause));
-        if (list == LIST_UNPAGED || list == LIST_LATE)
+            JSON_PUT(w, KV("kind", cause_kind_name(f->kind)),
+                     KV("level", cause_level_name(f->level)), KV("cause", f->cause));
+        if (f->cause.n > 0 && list != LIST_ROOT_ONLY)
             put_examples(w, a->backtest, f);
         else
             put_tally(w, &f->tally);
@@ -80,21 +82,14 @@ static void put_list(struct json_writer *w, const struct analysis *a, enum findi
     json_close_array(w);
 }
 
-static const char *date_text(int64_t days)
-{
-    unsigned month, day;
-    int64_t year;
-
-    civil_from_days(days, &year, &month, &day);
-    return cli_text("%04ld-%02u-%02u", year, month, day);
-}
-
 static void put_calendar(struct json_writer *w, const struct analysis *a)
 {
     json_key_array(w, "days");
     for (size_t i = 0; i < a->days_n; i++) {
-        JSON_OBJECT(w, KV("date", date_text(a->first_day + (int64_t)i)),
-                    KV("pages", a->days[i].pages), KV("night_pages", a->days[i].night_pages));
+        JSON_OBJECT(
+            w,
+            KV("date", cli_text("%.10s", cli_timestamp((a->first_day + (int64_t)i) * MS_PER_DAY))),
+            KV("pages", a->days[i].pages), KV("night_pages", a->days[i].night_pages));
     }
     json_close_array(w);
     json_key_array(w, "hours");
@@ -103,93 +98,62 @@ static void put_calendar(struct json_writer *w, const struct analysis *a)
     json_close_array(w);
 }
 
-/* ---- assumptions ---- */
+/* ---- the comparison ---- */
 
-static void assume(struct json_writer *w, const char *text)
+static const char *difference(uint64_t tocsin, uint64_t today, const char *noun)
 {
-    json_add_str(w, str_from(text));
+    uint64_t n = tocsin > today ? tocsin - today : today - tocsin;
+
+    if (n == 0)
+        return cli_text("the same number of %ss", noun);
+    return cli_text("%lu %s %s%s", n, tocsin > today ? "more" : "fewer", noun, n == 1 ? "" : "s");
 }
 
-static void assume_configuration(struct json_writer *w, const struct backtest *b)
+/* A JSON array is also valid YAML. */
+static void put_pagers(struct json_writer *w, const struct backtest *b)
 {
-    assume(w, "Today's configuration files apply to the whole period and to every site. There are "
-              "no silences, schedule overrides or edits, and every page is delivered.");
-    if (b->global_path == NULL)
-        assume(w, "Without --global.config, one placeholder person receives all pages.");
-    if (b->alertmanager_path == NULL)
-        assume(w, "Without --alertmanager.config, the sites inhibit and mute no alerts.");
-    if (b->federation_path == NULL)
-        assume(w, "Without --federation.config, the alerts with severity=\"critical\" page, "
-                  "regardless of their receivers.");
-    for (size_t i = 0; i < b->global->files_n; i++) {
-        if (b->global->files[i]->error.n > 0) {
-            assume(w, "Team files or user files with errors are left out. To see the errors, run "
-                      "\"tocsinctl check-config\".");
-            break;
+    struct buf names CLEARED = BUF_EMPTY;
+
+    VEC_EACH (&b->edge->am->receivers, const struct receiver, r) {
+        if (b->pagers.is_pager[r->index]) {
+            buf_add_str(&names, names.n == 0 ? STR("[") : STR(", "));
+            json_quote(&names, r->name);
         }
     }
+    buf_add_char(&names, ']');
+    json_put_raw(w, "pagers", buf_str(&names));
+    if (b->follows_routes)
+        JSON_PUT(w, KV("forward_setting",
+                       cli_text("forward: {receivers: %s%s}", names.p,
+                                b->edge->federation->honor_group_wait ? ", honor_group_wait: true"
+                                                                      : "")));
 }
 
-static int64_t schedule_start_local_ms(const struct schedule *s)
+static void put_side(struct json_writer *w, const char *key, uint64_t pages, uint64_t wake_ups,
+                     uint64_t unpaged)
 {
-    int64_t first_ms = TIME_NEVER;
-
-    for (size_t i = 0; i < s->layers_n; i++)
-        first_ms = min_i64(first_ms, s->layers[i].start_local_ms);
-    return first_ms;
+    json_key_object(w, key);
+    JSON_PUT(w, KV("pages", pages), KV("wake_ups", wake_ups), KV("unpaged_firings", unpaged));
+    json_close_object(w);
 }
 
-/* A schedule that was written for a migration often starts after the past alerts. */
-static void assume_schedules(struct json_writer *w, const struct backtest *b)
+static void put_comparison(struct json_writer *w, const struct analysis *a)
 {
-    int64_t since_ms = b->trace.since_wall_ms;
+    uint64_t wake_ups = a->total.wake_ups + a->shared_wake_ups;
+    const char *summary = cli_text("Compared with today's routes, tocsin would cause %s and %s.",
+                                   difference(a->total.pages, a->today.pages, "page"),
+                                   difference(wake_ups, a->today.wake_ups, "night wake-up"));
 
-    for (size_t i = 0; i < b->global->schedules_n; i++) {
-        const struct schedule *s = &b->global->schedules[i];
-        int64_t start_local_ms = schedule_start_local_ms(s);
-        int64_t offset_ms = interval_offset_ms(s->time_zone, since_ms, cli_interval_zones());
-
-        if (start_local_ms > since_ms + offset_ms)
-            assume(w, cli_text("The schedule " STR_FMT
-                               " has no one on call until it starts on %s, so earlier pages skip "
-                               "it. To include it, move its start before the period.",
-                               STR_ARG(s->name), date_text(start_local_ms / MS_PER_DAY)));
-    }
-}
-
-static void assume_input(struct json_writer *w, const struct trace *t)
-{
-    assume(w, "An alert that is already firing when the period begins counts as new.");
-    VEC_EACH (&t->notes, const struct str, note)
-        json_add_str(w, *note);
-    for (size_t i = 0; i < t->gaps.n && i < STATED_GAPS_MAX; i++) {
-        const struct trace_gap *gap = &t->gaps.v[i];
-
-        assume(w, cli_text(STR_FMT " has no data from %s until %s.", STR_ARG(gap->source),
-                           cli_timestamp(gap->start_wall_ms), cli_timestamp(gap->end_wall_ms)));
-    }
-    if (t->gaps.n > STATED_GAPS_MAX)
-        assume(w, cli_text("The JSON report lists all %zu periods without data.", t->gaps.n));
-}
-
-static void put_assumptions(struct json_writer *w, const struct backtest *b)
-{
-    json_key_array(w, "assumptions");
-    assume_configuration(w, b);
-    assume_schedules(w, b);
-    if (b->ack_after_ms == TIME_NEVER)
-        assume(w, "No one acknowledges any page.");
-    else
-        assume(w, cli_text("A model responder acknowledges each page after %s, which covers the "
-                           "alerts in that page.",
-                           cli_duration(b->ack_after_ms)));
-    assume(w, cli_text("Each message counts as one page, including a digest. Night is from %02d:00 "
-                       "to %02d:00 in the user's time zone (default: " STR_FMT "). A wake-up is an "
-                       "urgent night page to a person, other than email or chat, and counts at "
-                       "most once an hour.",
-                       NIGHT_FROM_H, NIGHT_UNTIL_H, STR_ARG(zone_name(b))));
-    assume_input(w, &b->trace);
-    json_close_array(w);
+    json_key_object(w, "comparison");
+    put_pagers(w, a->backtest);
+    put_list(w, a, LIST_ONLY_TODAY);
+    put_list(w, a, LIST_ONLY_TOCSIN);
+    JSON_PUT(w, KV("summary", summary), KV("lasting_firings", a->outages.all));
+    put_side(w, "today", a->today.pages, a->today.wake_ups, a->outages.unpaged_today);
+    put_side(w, "tocsin", a->total.pages, wake_ups, a->outages.unpaged_by_tocsin);
+    if (a->backtest->list_pages)
+        json_put_raw(w, "today_pages", buf_str(&a->today.listed_pages));
+    json_close_object(w);
 }
 
 void backtest_json_add(struct buf *b, const struct analysis *a)
@@ -199,12 +163,15 @@ void backtest_json_add(struct buf *b, const struct analysis *a)
 
     json_open_object(&w);
     JSON_PUT(&w, KV_TIME("since", t->since_wall_ms), KV_TIME("until", t->until_wall_ms),
-             KV("time_zone", zone_name(a->backtest)));
+             KV("time_zone", backtest_zone_name(a->backtest)));
     put_totals(&w, a);
-    for (enum finding_list list = 0; list < FINDING_LISTS; list++)
+    backtest_put_hints(&w, a);
+    if (a->backtest->pagers.n > 0)
+        put_comparison(&w, a);
+    for (enum finding_list list = 0; list <= LIST_ROOT_ONLY; list++)
         put_list(&w, a, list);
     put_calendar(&w, a);
-    put_assumptions(&w, a->backtest);
+    backtest_put_assumptions(&w, a->backtest);
     json_key_array(&w, "gaps");
     VEC_EACH (&t->gaps, const struct trace_gap, gap)
         JSON_OBJECT(&w, KV_TIME("start", gap->start_wall_ms), KV_TIME("end", gap->end_wall_ms),

@@ -28,6 +28,9 @@ static const struct text_table page_table = {
     {"TIME", "INCIDENT", "TEAM", "PERSON", "RECEIVER", "STEP", "PAGE"},
     {"at", "title", "team", "user", "receiver", "step", "message"}};
 
+static const struct text_table today_page_table = {
+    "today_pages", {"TIME", "SITE", "TODAY'S PAGER", "GROUP"}, {"at", "site", "receiver", "group"}};
+
 static const struct json_view *member(const struct json_view *o, const char *key)
 {
     return json_view_find(o, str_from(key));
@@ -78,18 +81,21 @@ static void print_omitted(const struct json_view *list, size_t limit)
 
 static void print_summary(const struct json_view *report)
 {
-    const struct json_view *t = member(report, "totals");
+    const struct json_view *t = member(report, "totals"), *hints = member(report, "hints");
 
     printf("Backtest from %s until %s\n", utc_minute(report, "since"), utc_minute(report, "until"));
-    printf("%s at %s would cause %s and %s.\n", counted(t, "firings", "firing"),
+    printf("%s at %s would cause %s and %s.\n", counted(t, "forwarded_firings", "firing"),
            counted(t, "sites", "site"), counted(t, "pages", "page"),
            counted(t, "wake_ups", "night wake-up"));
-    printf("Of %s of 5 minutes or more, %ld would page late and %ld would page no one",
-           counted(t, "lasting_firings", "firing"), number(t, "late_firings"),
-           number(t, "unpaged_firings"));
-    if (number(t, "unforwarded_firings") > 0)
-        printf(" (%ld not forwarded)", number(t, "unforwarded_firings"));
-    puts(".");
+    if (number(t, "nonpaging_firings") > 0)
+        printf("%s %s not meant to page.\n", counted(t, "nonpaging_firings", "other firing"),
+               number(t, "nonpaging_firings") == 1 ? "is" : "are");
+    if (number(t, "late_firings") + number(t, "missed_firings") > 0)
+        printf(
+            "Of the firings of 5 minutes or more, %ld would page late and %ld would page no one.\n",
+            number(t, "late_firings"), number(t, "missed_firings"));
+    JSON_VIEW_EACH (hints, hint)
+        print_paragraph("Hint: ", hint->text);
 }
 
 static void print_table(const struct json_view *report, const struct text_table *of, size_t limit)
@@ -144,18 +150,68 @@ static void print_findings(const struct json_view *list, const char *heading, si
     print_omitted(list, limit);
 }
 
-void backtest_text_print(const struct json_view *report, size_t limit)
+static void print_columns(const struct json_view *comparison)
+{
+    static const char *const titles[] = {"BOTH SIMULATED", "TODAY'S ROUTES", "TOCSIN"};
+    const struct {
+        const char *title, *key;
+    } rows[] = {
+        {"Pages", "pages"},
+        {"Night wake-ups", "wake_ups"},
+        {cli_text("Lasting firings in no page (of %ld)", number(comparison, "lasting_firings")),
+         "unpaged_firings"}};
+    struct table t;
+
+    table_init(&t, titles, ARRAY_SIZE(titles));
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        table_add(&t, str_from(rows[i].title));
+        table_add(&t, member(member(comparison, "today"), rows[i].key)->text);
+        table_add(&t, member(member(comparison, "tocsin"), rows[i].key)->text);
+    }
+    putchar('\n');
+    table_print(&t, stdout);
+    table_clear(&t);
+}
+
+static void print_comparison(const struct json_view *c, size_t limit)
+{
+    const struct json_view *pagers = member(c, "pagers"), *setting = member(c, "forward_setting");
+    struct buf names CLEARED = BUF_EMPTY;
+
+    if (member(c, "only_today")->n + member(c, "only_tocsin")->n == 0)
+        puts("\nToday's routes and tocsin would page for the same alerts.");
+    print_findings(member(c, "only_today"), "Alerts that only today's routes page for", limit);
+    print_findings(member(c, "only_tocsin"), "Alerts that only tocsin would page for", limit);
+    print_columns(c);
+    print_paragraph("", json_view_text(c, "summary"));
+    JSON_VIEW_EACH (pagers, name)
+        buf_add_fmt(&names, "%s" STR_FMT, names.n > 0 ? ", " : "", STR_ARG(name->text));
+    print_paragraph("Today's pagers: ", buf_str(&names));
+    if (setting != NULL) {
+        puts("\nTo follow these routes in production, set this in the federation file:");
+        table_print_line(stdout, "  " STR_FMT, STR_ARG(setting->text));
+    }
+}
+
+void backtest_text_print(const struct json_view *report, size_t nonpaging_rows, size_t limit)
 {
     const struct json_view *assumptions = member(report, "assumptions");
+    const struct json_view *comparison = member(report, "comparison");
+    struct json_view missed = *member(report, "unpaged");
 
+    missed.n -= nonpaging_rows;
     print_summary(report);
+    if (comparison != NULL)
+        print_comparison(comparison, limit);
     for (size_t i = 0; i < ARRAY_SIZE(count_tables); i++)
         print_table(report, &count_tables[i], limit);
-    print_findings(member(report, "unpaged"), "Lasting alerts that would page no one", limit);
+    print_findings(&missed, "Lasting alerts that would page no one", limit);
     print_findings(member(report, "late"), "Alerts that would page after more than 5 minutes",
                    limit);
     print_findings(member(report, "root_only"), "Alerts that only the root team owns", limit);
     print_table(report, &page_table, SIZE_MAX);
+    if (comparison != NULL)
+        print_table(comparison, &today_page_table, SIZE_MAX);
     print_heading("Assumptions");
     JSON_VIEW_EACH (assumptions, sentence)
         print_paragraph("  - ", sentence->text);

@@ -59,6 +59,20 @@ static void on_batch(struct str batch, void *arg)
         r->result = dry_run_batch(r->global, site->name, batch, r->err);
 }
 
+static bool pages_today(const struct receiver *receiver, size_t integration, void *arg)
+{
+    const struct site_edge *site = arg;
+
+    return pagers_use_integration(&site->run->backtest->pagers, receiver, integration);
+}
+
+static void on_flush(const struct dry_run_flush *f, void *arg)
+{
+    const struct site_edge *site = arg;
+
+    today_on_flush(&site->run->analysis->today, site->name, f);
+}
+
 static void set_timer(struct run *r, struct site_edge *site)
 {
     heap_set(&r->edge_timers, &site->timer, edge_dry_run_next_ms(site->edge));
@@ -67,7 +81,10 @@ static void set_timer(struct run *r, struct site_edge *site)
 static void start_edge(struct run *r, uint32_t index)
 {
     struct site_edge *site = &r->sites[index];
+    struct dry_run_observer today = {0};
 
+    if (r->backtest->pagers.n > 0)
+        today = (struct dry_run_observer){pages_today, on_flush, site};
     site->run = r;
     site->name = backtest_site_name(r->backtest, index);
     site->edge = edge_dry_run_new(
@@ -76,7 +93,8 @@ static void start_edge(struct run *r, uint32_t index)
                                        .start_wall_ms = r->trace->since_wall_ms,
                                        .reopen_window_ms = r->backtest->global->reopen_window_ms,
                                        .on_batch = on_batch,
-                                       .arg = site});
+                                       .arg = site,
+                                       .notifications = today});
     set_timer(r, site);
 }
 
@@ -122,6 +140,8 @@ static void add_change(struct run *r, const struct alert_change_at *c, struct js
         analysis_on_start(r->analysis, f);
         /* The alert is not repeated, so it must not expire within the period. */
         ends_wall_ms = r->trace->until_wall_ms + MS_PER_DAY;
+    } else {
+        analysis_on_end(r->analysis, f, edge_dry_run_node(r->sites[c->site].edge), r->global);
     }
     json_open_object(w);
     labels_put_json(w, "labels", r->trace->alerts.v[f->alert].labels);
@@ -151,13 +171,38 @@ static void post_changes(struct run *r)
 
 /* ---- the responder ---- */
 
+static bool step_has_people(const struct team *t, const struct policy_step *step)
+{
+    for (size_t i = 0; i < step->targets_n; i++) {
+        const struct policy_target *to = &step->targets[i];
+        const struct team_role *role = to->kind == TARGET_ROLE ? team_role(t, to->role) : NULL;
+
+        if (to->person != NULL || to->schedule != NULL || (role != NULL && role->receiver == NULL))
+            return true;
+        if (to->kind == TARGET_PARENT && t->parent != NULL &&
+            step_has_people(t->parent, policy_first_recipients(t->parent->policy)))
+            return true;
+    }
+    return false;
+}
+
+/* A shared receiver, such as a chat channel, is answered only if the policy has no people. */
+static bool is_answered(const struct dry_run_page *page)
+{
+    for (size_t i = 0; page->user == NULL && i < page->at.policy->steps_n; i++) {
+        if (step_has_people(page->at.team, &page->at.policy->steps[i]))
+            return false;
+    }
+    return true;
+}
+
 static void on_page(const struct dry_run_page *page, void *arg)
 {
     struct run *r = arg;
     struct unanswered_page *p;
 
     analysis_on_page(r->analysis, page->node, page);
-    if (r->backtest->ack_after_ms == TIME_NEVER)
+    if (r->backtest->ack_after_ms == TIME_NEVER || !is_answered(page))
         return;
     p = xcalloc(1, sizeof(*p));
     str_copy(p->incident, sizeof(p->incident), page->incident_id);

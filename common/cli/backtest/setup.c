@@ -1,5 +1,6 @@
 #include "common/cli/backtest/setup.h"
 
+#include "common/base/hash.h"
 #include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
 #include "common/cli/preview/load.h"
@@ -18,7 +19,7 @@ static const char default_federation[] =
     "  tls: {cert_file: unused, key_file: unused, ca_file: unused}\n"
     "  globals: [{name: unused, url: 'https://backtest.invalid:1'}]\n";
 static const char default_global[] =
-    "receivers: [{name: pager, webhook_configs: [{url: 'https://backtest.invalid'}]}]\n"
+    "receivers: [{name: pager, ntfy_configs: [{url: 'https://backtest.invalid', topic: pages}]}]\n"
     "users: [{name: on-call, notify: [{receiver: pager}]}]\n"
     "escalation_policies: [{name: default, steps: [{notify: [{user: on-call}], delay: 10m}]}]\n"
     "teams: [{name: root, members: [on-call], escalation_policy: default}]\n";
@@ -75,11 +76,26 @@ bool backtest_load_configs(struct backtest *b, struct buf *errors)
     return load_edge(b, errors) && load_global(b, errors);
 }
 
+void backtest_follow_routes(struct backtest *b)
+{
+    struct federation_config *f = b->edge->federation;
+
+    b->follows_routes = true;
+    f->forward_receivers =
+        (struct forward_receivers){.n = b->pagers.n, .is_named = b->pagers.is_pager};
+    f->has_forward_matchers = false;
+}
+
 void backtest_clear(struct backtest *b)
 {
     edge_config_unref(b->edge);
     global_config_unref(b->global);
     trace_clear(&b->trace);
+}
+
+struct str backtest_zone_name(const struct backtest *b)
+{
+    return b->global->time_zone.n > 0 ? b->global->time_zone : STR("UTC");
 }
 
 struct str backtest_site_name(const struct backtest *b, uint32_t site)
@@ -88,6 +104,11 @@ struct str backtest_site_name(const struct backtest *b, uint32_t site)
     bool input_has_sites = b->trace.sites.n > 1 || !str_eq_c(name, DEFAULT_SITE);
 
     return input_has_sites ? name : b->edge->federation->site;
+}
+
+uint64_t backtest_alert_key(struct str site, uint64_t fp)
+{
+    return hash_mix(str_hash(site), fp);
 }
 
 int64_t backtest_duration_ms(const struct backtest *b, const struct trace_firing *f)

@@ -1,91 +1,11 @@
 """tocsinctl backtest: the pages that the engines send for a CSV file, and the findings of the report."""
-import csv
-import datetime
 import json
 import os
 import pty
 import random
-import subprocess
-from pathlib import Path
 
 import pytest
-import yaml
-
-TOCSINCTL = os.environ["TOCSINCTL"]
-START = datetime.datetime(2026, 1, 5, tzinfo=datetime.UTC)  # A Monday.
-HOUR = 3600
-GLOBAL = yaml.safe_load("""
-group_wait: 0s
-receivers:
-  - {name: push, webhook_configs: [{url: "http://127.0.0.1:9/SECRET", http_config: {authorization: {credentials_file: missing}}}]}
-users:
-  - {name: alice, contacts: {email: SECRET@example.org}, notify: [{receiver: push}]}
-  - {name: bob, time_zone: Asia/Tokyo, notify: [{receiver: push}]}
-escalation_policies:
-  - {name: default, steps: [{notify: [{role: primary}], delay: 10m}, {notify: [{user: bob}], delay: 10m}]}
-teams:
-  - {name: root, escalation_policy: default, roles: {primary: alice}}
-  - {name: storage, owns: ['team="storage"'], roles: {primary: bob}}
-""")
-ROOT = GLOBAL["teams"][0]
-FEDERATION = yaml.safe_load("""
-version: 1
-site: fra1
-uplink:
-  trust_domain: example.org
-  tls: {cert_file: missing, key_file: missing, ca_file: missing}
-  globals: [{name: g1, url: "https://127.0.0.1:9"}]
-forward: {receivers: [pager]}
-""")
-RECEIVERS = "receivers: [{name: chat}, {name: pager, webhook_configs: [{url: 'http://127.0.0.1:9/SECRET'}]}]\n"
-ROUTE = RECEIVERS + "route: {receiver: pager}\n"
-INHIBITION = {"source_matchers": ["alertname=NodeDown"], "target_matchers": ["alertname=DiskFull"]}
-PATIENT = {"name": "patient", "steps": [{"wait": True, "delay": "10m"}, {"notify": [{"user": "bob"}]}]}
-OFFICE_HOURS = [{"times": [{"start_time": "09:00", "end_time": "17:00"}]}]
-
-
-def firing(start, end, instance="db1", alertname="DiskFull", **labels):
-    return {"start_s": start, "end_s": end, "alertname": alertname, "instance": instance, "severity": "critical", **labels}
-
-
-def policy(*steps):
-    return {"escalation_policies": [{"name": "default", "steps": list(steps)}]}
-
-
-@pytest.fixture
-def run(tmp_path):
-    def call(firings, *flags, config=None, alertmanager=None, federation=None, stderr=subprocess.PIPE):
-        with open(tmp_path / "alerts.csv", "w", newline="") as file:
-            writer = csv.DictWriter(file, list({key: None for row in firings for key in row}))
-            writer.writeheader()
-            writer.writerows(firings)
-        files = {"global": None if config is None else GLOBAL | config, "alertmanager": alertmanager, "federation": federation}
-        for name, content in files.items():
-            if content is not None:
-                (tmp_path / f"{name}.yml").write_text(content if isinstance(content, str) else json.dumps(content))
-                flags += (f"--{name}.config={name}.yml",)
-        return subprocess.run([TOCSINCTL, "backtest", "alerts.csv", f"--start={START.isoformat()}", *flags], cwd=tmp_path,
-                              stdout=subprocess.PIPE, stderr=stderr, text=True, check=False)
-    return call
-
-
-@pytest.fixture
-def backtest(run):
-    def call(firings, *flags, **files):
-        result = run(firings, "--output=json", "--list-pages", *flags, **files)
-        assert (result.returncode, result.stderr) == (0, "")
-        assert "SECRET" not in result.stdout
-        return json.loads(result.stdout)
-    return call
-
-
-def pages(report):
-    return [(int((datetime.datetime.fromisoformat(page["at"]) - START).total_seconds()), page["user"],
-             " ".join(sorted(alert["instance"] for alert in page["alerts"]))) for page in report["pages"]]
-
-
-def rows(report, section, *keys):
-    return [tuple(row[key] for key in keys) for row in report[section]]
+from backtest_data import FEDERATION, GLOBAL, HOUR, INHIBITION, OFFICE_HOURS, PATIENT, RECEIVERS, ROOT, ROUTE, firing, pages, policy, rows
 
 
 def test_defaults_page_a_placeholder_for_critical_alerts(backtest):
@@ -145,15 +65,73 @@ def test_the_rows_of_a_digest_share_a_page_number(run):
     assert [line.split()[-1] for line in text.splitlines() if line.startswith("2026-")] == ["1", "2", "2"]
 
 
-def test_the_federation_file_in_the_guide_selects_another_severity(backtest):
-    guide = (Path(__file__).parents[3] / "docs/operate/backtest.md").read_text()
-    federation = guide.partition("# federation.yml\n")[2].partition("```")[0]
+def test_a_federation_file_selects_another_severity(backtest):
+    federation = FEDERATION | {"forward": {"matchers": ['severity=~"page|critical"']}}
     assert pages(backtest([firing(0, HOUR, severity="page")], federation=federation)) == [(2, "on-call", "db1")]
 
 
-def test_a_page_to_a_shared_receiver_is_answered(backtest):
-    report = backtest([firing(0, 5 * HOUR)], config=policy({"notify": [{"receiver": "push"}]}, {"notify": [{"user": "bob"}]}))
+def test_alerts_that_are_not_meant_to_page_get_one_line(run, backtest):
+    firings = [firing(0, HOUR), firing(0, HOUR, alertname="Minor", severity="warning"), firing(0, 60, alertname="Minor", severity="info")]
+    text = run(firings).stdout
+    assert "1 firing at 1 site would cause 1 page and 1 night wake-up.\n2 other firings are not meant to page.\n" in text
+    assert "no one" not in text and "Minor" not in text
+    totals = backtest(firings)["totals"]
+    assert [totals[key] for key in ("firings", "unpaged_firings", "unforwarded_firings", "missed_firings")] == [3, 1, 1, 0]
+
+
+def test_the_placeholder_gets_digests(backtest):
+    report = backtest([firing(n / 25, HOUR, alertname=f"Alert{n}") for n in range(20)])
+    assert (report["totals"]["pages"], len(report["pages"])) == (1, 20)
+
+
+def test_a_shared_receiver_answers_if_the_policy_has_no_people(backtest):
+    report = backtest([firing(0, 5 * HOUR)], config=policy({"notify": [{"receiver": "push"}]}))
     assert (rows(report, "receivers", "name", "pages", "wake_ups"), report["people"]) == ([("push", 1, 0)], [])
+
+
+@pytest.mark.parametrize("person", [{"user": "alice"}, {"role": "primary"}, {"team": "parent"}])
+def test_only_people_answer_if_the_policy_has_any(backtest, person):
+    chat_first = {"name": "chat-first", "steps": [{"notify": [{"receiver": "push"}], "delay": "3m"}, {"notify": [person]}]}
+    config = {"escalation_policies": [*GLOBAL["escalation_policies"], chat_first],
+              "teams": [ROOT, {"name": "disks", "owns": ["alertname=DiskFull"], "escalation_policy": "chat-first"}]}
+    assert rows(backtest([firing(3 * HOUR + 600, 5 * HOUR)], config=config), "people", "name", "pages", "wake_ups") == [("alice", 1, 1)]
+
+
+@pytest.mark.parametrize("config", [None, {"time_zone": "Europe/Berlin"}])
+def test_flags_set_the_time_zone_and_the_group_wait(backtest, config):
+    report = backtest([firing(15 * HOUR, 16 * HOUR)], "--time-zone=Asia/Tokyo", "--group-wait=35s", config=config)
+    assert (report["time_zone"], report["totals"]["wake_ups"], pages(report)[0][0]) == ("Asia/Tokyo", 1, 15 * HOUR + 35)
+
+
+def test_a_route_that_continues_is_not_blamed_for_a_later_one(backtest):
+    routes = """receivers: [{name: archive}, {name: chat}, {name: pager}]\nroute:
+      receiver: pager
+      routes:
+        - {receiver: archive, continue: true}
+        - {receiver: chat, matchers: [team=storage]}"""
+    stopped, unmatched = backtest([firing(0, HOUR, team="storage"), firing(0, HOUR, alertname="Other")],
+                                  alertmanager=routes, federation=FEDERATION)["unpaged"]
+    assert stopped["cause"].startswith("The route on line 6 of the Alertmanager file leads to the receiver chat,")
+    assert "No later route matches" in unmatched["cause"]
+
+
+def test_a_gap_in_a_schedule_is_named(backtest):
+    office = {"schedules": [{"name": "office", "time_zone": "UTC", "layers": [{"users": ["bob"], "time_intervals": OFFICE_HOURS}]}]}
+    steps = [{"notify": [{"schedule": "office"}]}, {"notify": [{"user": "alice"}]}]
+    alone, with_backup = (backtest([firing(HOUR, 2 * HOUR)], config=office | policy(*steps[:n])) for n in (1, 2))
+    assert rows(alone, "unpaged", "kind", "level") == [("no_recipient", "error")]
+    assert "The schedule office has no one on call." in alone["unpaged"][0]["cause"]
+    for report in (alone, with_backup):
+        assert "schedule office has no one on call for some incidents, first at 2026-01-05T01:0" in report["hints"][0]
+    assert "office" not in str(backtest([firing(10 * HOUR, 11 * HOUR)], config=office | policy(*steps))["hints"])
+
+
+def test_another_site_label_is_suggested_and_explains_an_inhibition(backtest):
+    firings = [firing(0, HOUR, alertname="NodeDown", datacenter="fra1"), firing(60, 900, datacenter="ams1")]
+    routes = f"{ROUTE}inhibit_rules: [{json.dumps(INHIBITION | {'equal': ['instance']})}]"
+    merged, separate = (backtest(firings, *flags, alertmanager=routes) for flags in ([], ["--site-label=datacenter"]))
+    assert "--site-label=datacenter" in merged["hints"][0] and "differ in the label datacenter" in merged["unpaged"][0]["cause"]
+    assert separate["unpaged"] == [] and "--site-label" not in str(separate["hints"])
 
 
 @pytest.mark.parametrize(("window", "count"), [("5m", 2), ("20m", 1)])
@@ -275,9 +253,9 @@ def test_the_findings_agree_with_the_listed_pages(backtest, ack_after):
 def test_the_text_is_limited_and_cannot_control_the_terminal(run):
     firings = [firing(0, HOUR, "\x1b[2J", f"\x1b[1m{n}", severity=severity) for n in range(3) for severity in ("critical", "info")]
     text = run(firings, "--limit=2", "--list-pages", config={}).stdout
-    assert "6 firings at 1 site would cause 3 pages and 1 night wake-up." in text
+    assert "3 firings at 1 site would cause 3 pages and 1 night wake-up." in text
     assert ["alice", "3", "3", "1"] in [line.split() for line in text.splitlines()]
-    assert text.count("and 1 more") == 3
+    assert text.count("and 1 more") == 2
     assert "no silences" in text and "A model responder acknowledges each page after 2m" in text
     assert "\x1b" not in text and "SECRET" not in text
 
@@ -293,6 +271,8 @@ def test_progress_is_shown_on_a_terminal(run):
 @pytest.mark.parametrize(("flag", "message"), [
     ("--ack-after=soon", "invalid --ack-after"), ("--ack-after=2d", "maximum 1d"), ("--output=xml", "expected text or json"),
     ("--limit=all", "must be a number"), ("--global.config=missing.yml", "missing.yml"),
+    ("--time-zone=Mars/Base", "invalid --time-zone"), ("--group-wait=3m", "maximum 2m"), ("--group-wait=soon", "invalid --group-wait"),
+    ("--follow-routes", "requires --alertmanager.config"), ("--pager=chat", "requires --alertmanager.config"),
     ("--alertmanager.config=alerts.csv", "cannot load the configuration")])
 def test_invalid_options(run, flag, message):
     result = run([firing(0, 60)], flag)

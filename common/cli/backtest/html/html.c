@@ -144,7 +144,20 @@ static struct tv find_gap_dates(struct arena *a, const struct json_view *report)
     return finish(&d);
 }
 
-int backtest_html_write(const char *path, const struct json_view *report, struct err *err)
+static void put_unpaged(struct arena *a, struct dict *d, struct json_view list,
+                        size_t nonpaging_rows)
+{
+    list.n -= nonpaging_rows;
+    put(a, d, "missed", convert_list(a, &list));
+    if (nonpaging_rows == 0)
+        return;
+    list.v += list.n;
+    list.n = nonpaging_rows;
+    put(a, d, "nonpaging", convert_list(a, &list));
+}
+
+int backtest_html_write(const char *path, const struct json_view *report, size_t nonpaging_rows,
+                        struct err *err)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct template_env env = {.zones = cli_template_zones()};
@@ -154,6 +167,7 @@ int backtest_html_write(const char *path, const struct json_view *report, struct
     int rc;
 
     put(a, &data, "report", convert(a, report));
+    put_unpaged(a, &data, *json_view_find(report, STR("unpaged")), nonpaging_rows);
     put(a, &data, "gap_dates", find_gap_dates(a, report));
     put(a, &data, "night_from", tv_int(NIGHT_FROM_H));
     put(a, &data, "night_until", tv_int(NIGHT_UNTIL_H));

@@ -162,6 +162,38 @@ static bool has_label(const struct trace *t, const char *name)
     return false;
 }
 
+static bool has_sites(const struct trace *t)
+{
+    return t->sites.n > 1 || !str_eq_c(t->sites.v[0], "default");
+}
+
+static bool has_several_values(const struct trace *t, const char *name)
+{
+    struct str first = STR_EMPTY;
+
+    VEC_EACH (&t->alerts, const struct trace_alert, alert) {
+        struct str value = labels_get(alert->labels, str_from(name));
+
+        if (first.n == 0)
+            first = value;
+        else if (value.n > 0 && !str_eq(value, first))
+            return true;
+    }
+    return false;
+}
+
+const char *backtest_find_site_label(const struct trace *t)
+{
+    static const char *const names[] = {"datacenter", "data_center", "dc",     "colo",
+                                        "location",   "region",      "cluster"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names) && !has_sites(t); i++) {
+        if (has_several_values(t, names[i]))
+            return names[i];
+    }
+    return NULL;
+}
+
 static void note_missing_sites(struct trace *t)
 {
     VEC_EACH (&t->sites, const struct str, site) {
@@ -176,11 +208,10 @@ static int check_labels(struct trace *t, const struct input_options *o, struct e
 {
     static const char *const replica_labels[] = {"replica", "prometheus_replica", "rule_replica",
                                                  "thanos_ruler_replica", "__replica__"};
-    bool has_no_sites = t->sites.n == 1 && str_eq_c(t->sites.v[0], "default");
 
-    if (has_no_sites && o->site_label != NULL && !has_label(t, o->site_label))
+    if (!has_sites(t) && o->site_label != NULL && !has_label(t, o->site_label))
         return err_set(err, -EINVAL, "--site-label: no alert has the label \"%s\"", o->site_label);
-    if (has_no_sites)
+    if (!has_sites(t))
         trace_add_note(t, "All alerts belong to one site. If you have several, use --site-label.");
     note_missing_sites(t);
     for (size_t i = 0; i < ARRAY_SIZE(replica_labels); i++) {

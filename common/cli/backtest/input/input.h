@@ -15,3 +15,6 @@ MUST_CHECK int backtest_input_read(const struct cli_args *a, const char *zone, s
 /* Checks that the file of an option can be replaced without harm. */
 MUST_CHECK int backtest_check_output_path(const struct cli_args *a, const char *flag,
                                           struct err *err);
+/* If the alerts have no sites, returns a customary name for the site label that has several values
+ * in the trace. Otherwise returns NULL. */
+const char *backtest_find_site_label(const struct trace *t);
