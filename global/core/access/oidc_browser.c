@@ -7,8 +7,8 @@
 #include "common/core/integrations/message_url.h"
 #include "global/core/access/oidc_exchange.h"
 #include "global/core/access/sessions.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_links.h"
 
 #define LOGIN_COOKIE "tocsin-login"
 #define LOGIN_MS (15 * MS_PER_MIN) /* How long a person has to log in at the provider. */

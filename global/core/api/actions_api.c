@@ -10,12 +10,12 @@
 #include "global/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/lifecycle/requests.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_links.h"
 #include "global/core/paging/targets.h"
 
 /* Parses the comment in the request body into ret->text. See request_read_comment. */

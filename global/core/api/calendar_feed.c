@@ -11,11 +11,11 @@
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/ics.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_shifts.h"
-#include "global/core/paging/ack_links.h"
 #include "global/core/schedules/schedules_api.h"
 
 #define KEY_N 32 /* Length of a key in hex digits (128 bits). */

@@ -6,11 +6,11 @@
 #include "global/core/api/incident_response.h"
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/response.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/firings/digest_members.h"
 #include "global/core/incident/incident.h"
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/listing/incident_list.h"
-#include "global/core/paging/ack_links.h"
 #include "global/core/status/site_contact.h"
 
 #define PREFIX "/api/v1/digests/"

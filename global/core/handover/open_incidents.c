@@ -4,13 +4,13 @@
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/firings/message_subject.h"
 #include "global/core/handover/answered_alerts.h"
 #include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/page_gate.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_links.h"
 
 #define TITLE_BYTES_MAX 80 /* Keeps a full list within the length limit of a text message. */
 

@@ -6,9 +6,9 @@
 #include "common/core/integrations/buttons.h"
 #include "common/core/integrations/services/registry.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/ack_links.h"
 
 /* A token consists of the subject, a stamp and a signature. The stamp has 8 hexadecimal digits each
  * for the time in seconds and the epoch. */

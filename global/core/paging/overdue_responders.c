@@ -2,13 +2,13 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/firings/message_subject.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/urgency.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/user_notices.h"
-#include "global/core/paging/ack_links.h"
 #include "global/core/paging/paging_node_selection.h"
 
 /* No event reports that the paging node has failed, so the other nodes keep checking. */

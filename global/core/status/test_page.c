@@ -13,9 +13,9 @@
 #include "common/core/model/notice_topic.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
-#include "global/core/paging/ack_links.h"
 #include "global/core/paging/contact_validation.h"
 #include "global/core/replication/cluster.h"
 

@@ -7,7 +7,7 @@
 #define PHONE_SETTINGS ", digest: false"
 #include "tests/unit/global/phone_world.h"
 
-#include "global/core/paging/ack_links.h"
+#include "global/core/firings/ack_links.h"
 #include "global/core/webhooks/button_users.h"
 #include "tests/lib/memory_files.h"
 

@@ -1,4 +1,4 @@
-#include "global/core/paging/ack_links.h"
+#include "global/core/firings/ack_links.h"
 
 #include "common/core/model/ack_link_key.h"
 #include "common/core/model/ack_link_rate_limit.h"
