@@ -588,6 +588,7 @@ paths:
                         <<: *timeline_row
                         replaced_by_next: {<<: *boolean, description: The next layer is a later version of this one.}
                   editable: {<<: *boolean, description: Editing is on for schedules.}
+                  pending_changes: {<<: *texts, description: Descriptions of the changes to the rotation that are scheduled for later.}
                   denied: {type: object, properties: {override: *text}}
                   overrides:
                     type: array
@@ -858,6 +859,7 @@ paths:
                         effective_value: {description: Present if the value that applies differs from the saved value.}
                         redundant: {<<: *boolean, description: The node's files have the same value.}
                         file_hash: {<<: *text, description: A hash of the file's value when the edit was saved.}
+                        file_layers: {<<: *text, description: "For a schedule, that value as JSON, if it is known."}
                         value_hash: *text
                   overruled:
                     type: array
@@ -1234,6 +1236,7 @@ paths:
                 properties:
                   <<: *setting_fields
                   kept: {<<: *texts, description: "When the change takes effect, and any adjustments that keep the current shift."}
+                  replaces: {<<: *text, description: A description of the first scheduled change that would lose its date.}
                   effective: {<<: *time, description: When the first layer changes. Absent if the value applies now.}
                   calendar:
                     type: object
