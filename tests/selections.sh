@@ -26,7 +26,8 @@ SANITIZED=$(named system daemon life web followed_files identity pki_renew login
     durable kill disk_full disk_slow store_files backup history postgres_operations \
     peers global_mesh relay standby incident_acts \
     receivers receivers_http receivers_limits injection mail xoauth2 http2 idle_connections socket_mode chat_buttons phone \
-    sender_api tocsinctl import_accounts moving_names web_identity missing_receivers backtest backtest_servers backtest_csv)
+    sender_api tocsinctl import_accounts moving_names web_identity missing_receivers backtest backtest_servers backtest_csv \
+    backtest_comparison)
 SANITIZED+="|$(named compat events template_conformance gossip_records gossip_conformance)|$(named upgrade stores)"
 
 # These keep a processor busy, most of them with a browser or with many short commands. Only a few run at a time.
@@ -34,7 +35,7 @@ BUSY=$(named system incident list frame web_teams schedule_views audit_and_repor
     web_proxy web_views login_view sso_browser daily_views editor_forms link_page personal_tasks postmortem profiles incident_subjects \
     tocsinctl tocsinctl_am terminal_tables check_config config_schema manuals openapi permission_matrix injection receivers_limits \
     storm digests_scale monitoring reports plan postgres import_schedules import_accounts ansible_files reassigned_silences '.*_install' \
-    backtest_html storm_views traps)
+    backtest_html setup_and_people storm_views traps)
 BUSY+="|$(named compat config_conformance amtool chart cron schedules)|^docs_"
 
 # Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only low-priority work may run beside this test.
