@@ -7,7 +7,7 @@
 
 #define TOKEN_WARNING_MS (14 * MS_PER_DAY) /* The rule TocsinTokenExpiring has the same period. */
 #define PASSWORDS_MAX 1000                 /* For one node. */
-#define LOGIN_BYTES_MAX 128
+#define REPORTED_LOGIN_MAX 128
 
 /* The text has a date instead of a duration, so that all nodes report the same problem. */
 void credential_check_expiry(struct findings *f, const char *place, struct str token,
@@ -56,7 +56,7 @@ bool password_report_read(const struct json_view *item, struct str *ret_login, u
     *ret_login = STR_EMPTY;
     *ret_fp = 0;
     return JSON_GET(item, NULL, INTO("login", ret_login), INTO_HEX("fp", ret_fp)) == 0 &&
-           *ret_fp != 0 && ret_login->n <= LOGIN_BYTES_MAX;
+           *ret_fp != 0 && ret_login->n <= REPORTED_LOGIN_MAX;
 }
 
 void password_reports_copy(struct json_writer *w, const struct json_view *report)
