@@ -152,7 +152,7 @@ static void add_unmentioned(struct alert_subject *s, size_t mentions, struct pee
     /* The summaries of tocsin's own alarms are complete. */
     bool needs_all = mentions < ENOUGH_MENTIONS &&
                      !str_starts(labels_get(s->labels, STR("alertname")), STR("Tocsin"));
-    bool has_specific = false;
+    bool has_name = false, has_address = false;
 
     LABELS_EACH (&s->labels, l) {
         enum label_kind kind = kind_of(s, l);
@@ -161,11 +161,20 @@ static void add_unmentioned(struct alert_subject *s, size_t mentions, struct pee
             continue;
         if (needs_all || kind == LABEL_HOST || kind == LABEL_PLACEMENT)
             add_label(s, l, differs(l, peers));
-        has_specific |= kind != LABEL_NAMESPACE && kind != LABEL_SCOPE;
+        if (label_value_is_ip_and_port(l->value))
+            has_address = true;
+        else
+            has_name |= kind != LABEL_NAMESPACE && kind != LABEL_SCOPE;
     }
-    /* Such an alert can only be about the scraped job. */
+    if (!needs_all)
+        return;
+    /* Unless it is a known exporter, the scraped target may itself be the object. */
     LABELS_EACH (&s->labels, l) {
-        if (needs_all && !has_specific && str_eq_c(l->name, "job"))
+        bool may_be_object = kind_of(s, l) == LABEL_SCRAPE;
+        bool needs_job = !has_name && (may_be_object || !has_address);
+
+        if ((needs_job && str_eq_c(l->name, "job")) ||
+            (may_be_object && str_eq_c(l->name, "instance")))
             add_label(s, l, differs(l, peers));
     }
 }

@@ -54,7 +54,7 @@ static bool belongs_to(const struct label *l, struct str exporter)
     return STR_IS_ONE_OF(l->name, "job", "service", "pod") && str_contains(l->value, exporter);
 }
 
-static bool is_ip_and_port(struct str value)
+bool label_value_is_ip_and_port(struct str value)
 {
     struct str host = label_value_without_port(value);
     size_t at = 0;
@@ -84,7 +84,8 @@ void label_kinds_of(struct labels labels, enum label_kind *kinds)
 
         if (str_eq_c(l->name, "endpoint") && !str_contains(l->value, STR("/")))
             kinds[i] = LABEL_SCRAPE;
-        else if (has_placement && str_eq_c(l->name, "instance") && is_ip_and_port(l->value))
-            kinds[i] = LABEL_EXPORTER;
+        else if (has_placement && str_eq_c(l->name, "instance") &&
+                 label_value_is_ip_and_port(l->value))
+            kinds[i] = job.n + service.n > 0 ? LABEL_EXPORTER : LABEL_SCRAPE;
     }
 }

@@ -19,3 +19,4 @@ enum label_kind {
 void label_kinds_of(struct labels labels, enum label_kind *kinds);
 
 struct str label_value_without_port(struct str value);
+bool label_value_is_ip_and_port(struct str value);
