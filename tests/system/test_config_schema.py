@@ -262,7 +262,7 @@ def test_short_forms_are_not_flagged(kind: str, text: str, tmp_path: Path) -> No
     ("global", GLOBAL + "rules: [{name: a, dedup: maybe}]\n", "'maybe' does not match"),
     ("global", GLOBAL + "rules: [{name: a, mode: persite}]\n", "'persite' is not one of ['merge', 'per-site'"),
     ("global", GLOBAL + "rules: [{name: a, matchers: [{team: db}]}]\n", "is not of type 'string'"),
-    ("global", GLOBAL.replace("role: primary", "team: db"), "'db' is not one of ['parent'"),
+    ("global", GLOBAL.replace("role: primary", "team: db"), "'db' is not one of ['members', 'parent'"),
     ("global", GLOBAL + "global: {http_config: {tls_config: {min_version: '1.2'}}}\n", "'1.2' is not one of ['TLS10'"),
     ("global", GLOBAL.replace("steps:", "repeat: 101, steps:"), "greater than the maximum of 100"),
     ("global", GLOBAL.replace("[{role: primary}]", "[]"), "'notify']: []"),
