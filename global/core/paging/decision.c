@@ -204,10 +204,9 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
         !i->facts.resolved && !in->firings.is_suppressed && incident_is_unreachable(g, i);
     if (!in->sites.are_unreachable)
         return;
-    if (!lost_sites_during_wait(g, i)) {
-        in->sites.hold = i->rule != NULL && i->rule->hold_on_site_silent;
-        in->sites.silent_ms = unreachable_silent_mono(i);
-    }
+    in->sites.hold =
+        i->rule != NULL && i->rule->hold_on_site_silent && !lost_sites_during_wait(g, i);
+    in->sites.silent_ms = unreachable_silent_mono(i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first)
         in->sites.were_heard |= first->site->last_heard_mono_ms > i->step_received_mono_ms &&
                                 report_may_page(first->report) && !first->site->has_groups;

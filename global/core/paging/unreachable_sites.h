@@ -4,9 +4,9 @@
  *
  * A site is unreachable when this node has received nothing from it for a whole term of paging
  * duty, and no other live node is in contact with it or has its duty. The last duty holder, or else
- * the first live node by name, then sends manually requested pages and first pages that waited for
- * `group_wait`, and continues notification rules that have started. After `silent_after`, that node
- * also continues the policy, until it has run one round of the root team's policy.
+ * the first live node by name, then sends manually requested pages and continues notification rules
+ * that have started. After `silent_after`, that node also continues the policy, until it has run
+ * one round of the root team's policy.
  *
  * If a site has several edge groups, all of this applies to each group separately, because the
  * other groups know nothing about its alerts. */

@@ -159,19 +159,6 @@ static void a_site_that_is_lost_during_the_wait_does_not_hold_the_first_page(voi
     world_clear(&w);
 }
 
-static void the_first_page_for_a_lost_site_does_not_wait_for_silent_after(void **state UNUSED)
-{
-    struct world w;
-
-    start(&w, CONFIG);
-    FIRE(&w, 1, .name = "A");
-    for (int second = 1; second <= 35; second++) {
-        advance(&w, MS_PER_S);
-        assert_int_equal(pages_to(&w, PAGER), second == 35);
-    }
-    world_clear(&w);
-}
-
 static void after_an_outage_the_first_page_waits_for_announced_updates(void **state UNUSED)
 {
     for (int resolves = 0; resolves < 2; resolves++) {
@@ -203,7 +190,6 @@ int main(void)
         cmocka_unit_test(an_alarm_and_a_request_do_not_wait),
         cmocka_unit_test(a_target_ends_the_wait_of_its_source),
         cmocka_unit_test(a_site_that_is_lost_during_the_wait_does_not_hold_the_first_page),
-        cmocka_unit_test(the_first_page_for_a_lost_site_does_not_wait_for_silent_after),
         cmocka_unit_test(after_an_outage_the_first_page_waits_for_announced_updates),
     };
 
