@@ -132,10 +132,11 @@ static void part_both(void *arg)
 
 static void run_end(size_t size, size_t sites)
 {
-    struct part p = {.node = node_create("g1", config_text, sites),
+    struct part p = {.node = node_create("g1", CONFIG, sites),
                      .alerts = {.n = size, .batch = ROWS_MAX, .one_incident = true}};
 
     part_both(&p);
+    node_advance(p.node, TERM_MS); /* The first page names all alerts. */
     p.alerts.resolved = true;
     meter_run(part_both, &p);
     node_free(p.node, 1);
@@ -187,7 +188,7 @@ const struct hierarchy_load hierarchy_loads[] = {
     {"full", "incidents open beyond the bound of those that are kept", run_full, 300, 1, 0},
     {"join", "another node's mirrors and all alerts come to a node with an empty store", run_join,
      300, 1, 0},
-    {"end", "the alerts of one incident end", run_end, 300, 1, 0},
+    {"end", "the paged alerts of one incident end", run_end, 300, 1, 0},
     {"wide", "the alerts of one incident come from more and more sites", run_wide, 640, 1, 0},
     {"start", "a start with incidents in the store", run_start, 300, 1, 0},
     {.name = NULL},
