@@ -55,13 +55,14 @@ void client_queue_update(struct client *c, struct request_queue *l)
 }
 
 /* Returns the queue for a request, creating it if necessary. The key is
- * "queue\0scheme://host:port\0tls profile transport peer". The port is not normalized, so spelling
- * out the default port gives a separate queue, which is harmless. */
+ * "queue\0scheme://host:port\0tls profile transport background peer". The port is not normalized,
+ * so spelling out the default port gives a separate queue, which is harmless. */
 struct request_queue *client_queue_for(struct client *c, const struct client_request *r,
                                        struct str origin, struct client_profile *profile,
                                        struct client_transport *transport)
 {
-    const uintptr_t identity[] = {(uintptr_t)r->tls, (uintptr_t)profile, (uintptr_t)transport};
+    const uintptr_t identity[] = {(uintptr_t)r->tls, (uintptr_t)profile, (uintptr_t)transport,
+                                  r->is_background};
     size_t peer_n = r->tls != NULL ? r->peer.n : 0;
     size_t n = r->queue.n + 1 + origin.n + 1 + sizeof(identity) + peer_n;
     struct request_queue *l;
@@ -79,6 +80,7 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
     l = xcalloc(1, sizeof(*l) + n + 1);
     memcpy(l->key, key.p, key.n);
     l->key_n = n;
+    l->is_background = r->is_background;
     l->peer = (struct str){.p = l->key + n - peer_n, .n = peer_n};
     l->tls = r->tls != NULL ? tls_client_ref(r->tls) : NULL;
     l->profile = profile != NULL ? client_profile_ref(profile) : NULL;
@@ -154,12 +156,13 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
 
     TAILQ_FOREACH (e, &c->pools, link)
         if (client_pool_matches(e->pool, l->tls, l->peer, l->transport) &&
-            !client_pool_stale(e->pool))
+            e->is_background == l->is_background && !client_pool_stale(e->pool))
             return e->pool;
     if (client_pool_new(&opt, &pool, err) < 0)
         return NULL;
     e = xcalloc(1, sizeof(*e));
     e->pool = pool;
+    e->is_background = l->is_background;
     TAILQ_INSERT_TAIL(&c->pools, e, link);
     return pool;
 }

@@ -61,7 +61,8 @@ struct client_request {
     int64_t connect_timeout_ms; /* Timeout for DNS, TCP and TLS together. 0 means timeout_ms. */
     /* A larger response body is an error. 0 means CLIENT_RESPONSE_BYTES_DEFAULT. */
     size_t response_bytes_max;
-    struct str queue; /* Queue name. May be empty. */
+    struct str queue;   /* Queue name. May be empty. */
+    bool is_background; /* Background requests share connections only with each other. */
 
     /* If `tls` is NULL, the server is verified by host name against the system CAs, with TLS 1.2 or
      * later, unless `http` has other settings. With `tls`, the request uses the mutual TLS of

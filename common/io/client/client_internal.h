@@ -70,6 +70,7 @@ struct request_queue {
     TAILQ_ENTRY(request_queue) link;
     struct tls_client *tls; /* Counted reference, or NULL. */
     struct str peer;
+    bool is_background;
     struct client_profile *profile;     /* Counted reference, or NULL. */
     struct client_transport *transport; /* Counted reference, or NULL. */
     struct call_list calls;
@@ -82,6 +83,7 @@ struct request_queue {
 
 struct pool_entry {
     TAILQ_ENTRY(pool_entry) link;
+    bool is_background;
     struct client_pool *pool;
 };
 

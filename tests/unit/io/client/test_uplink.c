@@ -24,7 +24,7 @@ struct fixture {
     uint16_t port;
     struct tls_client *tls;
     struct client *client;
-    bool done;
+    bool done, is_background;
     enum client_outcome outcome;
     int status;
     struct identity seen; /* Client identity as seen by the server. */
@@ -79,6 +79,7 @@ static void send_and_wait(struct fixture *f)
 
     snprintf(url, sizeof(url), "https://127.0.0.1:%u/federation/v1/batches", f->port);
     r.url = str_from(url);
+    r.is_background = f->is_background;
     f->done = false;
     loop_enter(f->loop);
     if (client_send(f->client, &r, &err) < 0)
@@ -165,6 +166,20 @@ static void server_sees_the_client_identity(void **state)
     assert_string_equal(f->seen.node, "e1");
 }
 
+static void background_requests_keep_a_separate_connection(void **state)
+{
+    struct fixture *f = *state;
+    struct client_stats stats;
+
+    start(f);
+    for (int i = 0; i < 4; i++) {
+        f->is_background = i % 2 == 1;
+        send_and_wait(f);
+    }
+    client_stats_get(f->client, &stats);
+    assert_int_equal(stats.connections, 2);
+}
+
 static void expired_client_is_rejected(void **state)
 {
     struct fixture *f = *state;
@@ -207,6 +222,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(server_sees_the_client_identity),
+        TEST(background_requests_keep_a_separate_connection),
         TEST(expired_client_is_rejected),
         TEST(revoked_client_is_rejected),
     };
