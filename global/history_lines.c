@@ -360,10 +360,20 @@ static void record_timeline_entry(struct recorder_state *t, const struct row_op 
 
 /* ---- sites and configuration ---- */
 
-static void record_change(struct recorder_state *t, const char *what, struct kv subject,
-                          struct str cause)
+static void record_site(struct recorder_state *t, const struct ledger_row *r)
 {
-    JSON_PUT(history_begin(t->history, what, t->now), subject, KV("cause", cause));
+    struct json_writer *w = history_begin(t->history, "site", t->now);
+
+    JSON_PUT(w, KV("site", r->site), KV("cause", r->cause));
+    if (r->until_mono_ms != 0)
+        json_put_i64(w, "last_contact_ms", t->now.wall_ms - (t->now.mono_ms - r->until_mono_ms));
+    history_end(t->history);
+}
+
+static void record_configuration(struct recorder_state *t, const struct ledger_row *r)
+{
+    JSON_PUT(history_begin(t->history, "configuration", t->now), KV("hash", r->what),
+             KV("cause", r->cause));
     history_end(t->history);
 }
 
@@ -380,9 +390,9 @@ void history_facts_record(struct history *h, struct history_repeats *repeats, co
         if (r->verdict == LEDGER_APPLIED)
             record_alert(&t, r);
         else if (r->verdict == LEDGER_SITE)
-            record_change(&t, "site", KV("site", r->site), r->cause);
+            record_site(&t, r);
         else if (r->verdict == LEDGER_CONFIG)
-            record_change(&t, "configuration", KV("hash", r->what), r->cause);
+            record_configuration(&t, r);
     }
     for (size_t i = 0; i < o->rows_n; i++) {
         if (o->rows[i].kind == GLOBAL_ROW_TIMELINE && !o->rows[i].remove)

@@ -88,7 +88,9 @@ enum ledger_verdict {
     /* An acknowledgement was accepted. Sets incident, generation, `what` (the acknowledgement's
      * ID), target (the user) and cause (api, service, mirror, edge). */
     LEDGER_ACK,
-    LEDGER_SITE, /* A site stopped or resumed reporting. Sets site and cause. */
+    /* A site stopped or resumed reporting. Sets site and cause. If it stopped, until_mono_ms is the
+       last contact, or 0 if that is unknown. */
+    LEDGER_SITE,
     /* An unacknowledged incident has no further escalation step. Sets incident and cause (the
      * recorded reason). */
     LEDGER_TERMINAL,

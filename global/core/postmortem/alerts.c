@@ -81,14 +81,18 @@ static void add_site(struct postmortem *p, struct str line, struct arena *a)
 {
     const struct json_view *o;
     struct str what;
+    int64_t noticed_ms, contact_ms;
 
     if (json_view_parse_object(line, a, &o, NULL) < 0)
         return;
     what = str_eq_c(json_view_text(o, "cause"), "silent") ? STR("site unreachable")
                                                           : STR("site reachable");
-    postmortem_add_event(p, (struct postmortem_event){time_field(o, "at_ms"), NULL, what,
-                                                      json_view_text(o, "site"), STR_EMPTY,
-                                                      STR_EMPTY});
+    noticed_ms = time_field(o, "at_ms");
+    contact_ms = time_field(o, "last_contact_ms");
+    postmortem_add_event(p,
+                         (struct postmortem_event){contact_ms > 0 ? contact_ms : noticed_ms, NULL,
+                                                   what, json_view_text(o, "site"), STR_EMPTY,
+                                                   STR_EMPTY, .noticed_wall_ms = noticed_ms});
 }
 
 static void add_dropped(struct postmortem *p, struct str line, struct arena *a)

@@ -54,11 +54,12 @@ static int64_t last_resolve(const struct postmortem *p)
 
 static bool is_relevant(const struct postmortem *p, const struct postmortem_event *e)
 {
-    if (e->at_wall_ms < p->request->since_wall_ms || e->at_wall_ms >= p->request->until_wall_ms)
+    if (max_i64(e->at_wall_ms, e->noticed_wall_ms) < p->request->since_wall_ms ||
+        e->at_wall_ms >= p->request->until_wall_ms)
         return false;
     if (e->incident != NULL)
         return true;
-    return find_site(p, e->site) != NULL && e->at_wall_ms >= p->incidents[0].opened_wall_ms &&
+    return find_site(p, e->site) != NULL && e->noticed_wall_ms >= p->incidents[0].opened_wall_ms &&
            e->at_wall_ms <= last_resolve(p);
 }
 

@@ -43,6 +43,7 @@ struct postmortem_event {
     bool is_escalation; /* A later step paged a further recipient, because no one had answered. */
     bool on_standby;    /* An edge of `site` sent the page. */
     size_t position;    /* Keeps simultaneous events in the order in which they were added. */
+    int64_t noticed_wall_ms; /* When the node noticed the event of a whole site. */
 };
 
 /* One or more similar events. */

@@ -145,14 +145,19 @@ void sites_watch_all(struct global *g)
 
 static void site_changed(struct global *g, struct site *site, bool silent, struct out *out)
 {
+    int64_t ago_ms = silent && site->last_heard_mono_ms >= 0
+                         ? node_now(g).mono_ms - site->last_heard_mono_ms
+                         : 0;
+
     site->silent = silent;
-    site->since_wall_ms = node_now(g).wall_ms;
+    site->since_wall_ms = node_now(g).wall_ms - ago_ms; /* An outage begins at the last contact. */
     if (silent)
         node_modules(g)->streams->silent_sites++;
     else
         node_modules(g)->streams->silent_sites--;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SITE,
                                          .site = str_from(site->name),
+                                         .until_mono_ms = ago_ms > 0 ? site->last_heard_mono_ms : 0,
                                          .cause = silent ? STR("silent") : STR("heard")});
     OUT_LOG(out, silent ? LOG_WARN : LOG_INFO, "sites",
             silent ? "site is unreachable" : "site is reachable again", KV("site", site->name));
