@@ -47,8 +47,9 @@ static void a_digest_names_the_hosts_of_each_incident(void **state UNUSED)
     fire_since(&w, "Down", "db3", "22:02");
     fire_since(&w, "Down", "db4", "22:03");
     run(&w, MS_PER_MIN);
-    assert_contains(w.last_body, "- Slow (db2) at fra1\\n- Down (db3, db4) at fra1\\n"
-                                 "Still unacknowledged: First (db1)");
+    assert_contains(w.last_body,
+                    "The site is cut off.\\n- Slow (db2) at fra1\\n- Down (db3, db4) at fra1\\n"
+                    "Still unacknowledged: First (db1)");
     teardown(&w);
 }
 
