@@ -2,6 +2,7 @@
  * the wake-up timer. Rows that may be delayed are queued after the sends. This file also passes
  * delivery and commit results back to the engine. */
 #include "common/core/engine/websocket_sends.h"
+#include "common/core/snapshot/snapshot.h"
 #include "common/daemon/daemon_internal.h"
 #include "common/io/client/engine_adapter.h"
 #include "common/io/sys/log_writer.h"
@@ -88,6 +89,7 @@ static void send_one(struct daemon *d, const struct engine_send *s)
     r.headers_n = client_headers_of(s, headers);
     if (s->kind == SEND_UPLINK) {
         r.tls = d->uplink_tls;
+        r.is_background = str_eq(s->queue, STR(SNAPSHOT_QUEUE));
         r.peer =
             arena_fmt(d->arena, "spiffe://%s/global/" STR_FMT, d->trust_domain, STR_ARG(s->peer));
         r.response_bytes_max = MIB(8);

@@ -53,6 +53,7 @@
 #include "edge/core/sender_alerts/peer_sync.h"
 #include "edge/core/sender_alerts/replies.h"
 #include "edge/core/sender_alerts/sender_alerts.h"
+#include "edge/core/sharing/sharing.h"
 #include "edge/core/standby/gossip.h"
 #include "edge/core/standby/spool_rejected_alerts.h"
 #include "edge/core/standby/standby.h"
@@ -235,6 +236,7 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
     edge_cluster_sources_config(e);
     edge_suppress_config(e);
     forward_config(e, now, out);
+    edge_sharing_config(e);
     if (e->started && edge_is_federated(e))
         standby_start(e, e->standby, now);
     edge_peers_config(e, out);
@@ -363,7 +365,7 @@ static void handle_delivered(struct edge *e, const struct engine_delivery *d, st
     if (edge_snitch_delivered(e, d, now, out) || edge_retest_delivered(e, d, now, out) ||
         text_replies_delivered(e, d, now, out) || notifier_delivered(e->notifier, d, now, out))
         return;
-    if (drill_delivered(e, d, now, out))
+    if (drill_delivered(e, d, now, out) || edge_sharing_delivered(e, d, now, out))
         return;
     if (edge_is_federated(e) && !forward_delivered(e, d, now, out))
         (void)standby_delivered(e->standby, d, now, out);
@@ -516,6 +518,7 @@ static int64_t run_federation(struct edge *e, struct now now, struct out *out)
     edge_alarm_uplink(e, now, out);
     /* Standby runs after the uplink, because a paging duty grant sent in this step ends standby. */
     wake = min_i64(wake, standby_run(e, e->standby, now, out));
+    wake = min_i64(wake, edge_sharing_run(e, now, out));
     return forward_end_overruled(e, now) ? now.mono_ms : wake;
 }
 
@@ -631,6 +634,7 @@ static void free_modules(struct edge *e)
     edge_silences_free(e->modules.silences);
     edge_routes_free(e->modules.routes);
     sender_alerts_free(e->modules.sender_alerts);
+    edge_sharing_free(e->modules.sharing);
     free(e->modules.peer_roster);
     stored_roster_free(e->modules.roster);
     peer_mirrors_free(e->modules.peer_mirrors);
@@ -807,6 +811,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->notifier = notifier_new(&notify, e->nflog);
     e->deferred = deferred_new();
     e->api = api_v2_new(e->alerts, e->groups, e->options.external_url, edge_alert_status, e);
+    e->modules.sharing = edge_sharing_new();
     e->modules.overview = edge_overview_new(e);
     return &e->engine;
 }

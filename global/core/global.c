@@ -76,6 +76,7 @@
 #include "global/core/replication/node_status.h"
 #include "global/core/replication/peer_positions.h"
 #include "global/core/rosters/rosters.h"
+#include "global/core/sharing/receive.h"
 #include "global/core/shutdown.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -658,6 +659,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->test_pages = test_pages_new();
     m->contact_codes = contact_codes_new();
     m->alerts_view = alerts_view_new();
+    m->snapshots = snapshots_new();
 }
 
 /* Frees the modules. The order matters, because a module's cleanup may use the modules that are
@@ -668,6 +670,7 @@ static void free_modules(struct global *g)
     for (struct site *s = site_first(g); s != NULL; s = site_next(s))
         standby_reports_clear(s);
     alerts_view_free(g);
+    free(g->modules.snapshots);
     alerts_api_free(g);
     test_pages_free(g);
     contact_codes_free(node_modules(g)->contact_codes);

@@ -14,6 +14,7 @@ add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider
 set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 
 tocsin_upgrade_test(offers test_offers.py)
+tocsin_upgrade_test(sharing test_sharing.py)
 tocsin_upgrade_test(downgrade test_downgrade.py)
 tocsin_upgrade_test(edits test_edits.py)
 tocsin_upgrade_test(rotations test_rotations.py)

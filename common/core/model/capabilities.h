@@ -14,6 +14,7 @@ enum capability {
     CAN_PARTIAL_MIRRORS = 256,
     CAN_LEAVE_SUPPRESSED = 512, /* Suppressed alerts do not keep an incident open (M9). */
     CAN_EDITS = 1024,
+    CAN_SNAPSHOTS = 2048, /* The edge shares its local alerts and silences. */
 };
 
 struct json_object;

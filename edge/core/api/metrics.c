@@ -28,6 +28,7 @@
 #include "edge/core/relay/peer_mirrors.h"
 #include "edge/core/roster/stored_roster.h"
 #include "edge/core/sender_alerts/status_api.h"
+#include "edge/core/sharing/sharing.h"
 #include "edge/core/standby/standby.h"
 #include "edge/core/standby_api/text_replies.h"
 #include "edge/core/uplink/metrics.h"
@@ -211,6 +212,7 @@ static void own_metrics(const struct edge *e, struct metrics *m)
                     posts.posts_rejected_queue);
     store_backlog_metrics(e, m);
     edge_overview_metrics(e, m);
+    edge_sharing_metrics(e, m);
     edge_clocks_metrics(e, m);
     metrics_counter(m, "alertmanager_nflog_maintenance_total",
                     "How many maintenances were executed for the notification log.",

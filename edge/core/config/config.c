@@ -169,8 +169,10 @@ void edge_config_unref(struct edge_config *c)
     if (--c->refs > 0)
         return;
     template_set_free(c->templates);
-    if (c->federation != NULL)
+    if (c->federation != NULL) {
         matchers_clear(&c->federation->forward);
+        matchers_clear(&c->federation->share.matchers);
+    }
     monitor_rules_clear(&c->watch.heartbeats);
     am_config_free(c->am);
     arena_free(c->arena);

@@ -109,6 +109,11 @@ struct federation_config {
     bool honor_group_wait;     /* See alerts/forward_waits.h. */
     bool has_honor_group_wait; /* The key is set in the file. */
     struct labels probe_labels;
+    struct { /* See sharing/sharing.h. */
+        bool enabled, silences;
+        struct matchers matchers;
+        uint64_t bytes_per_s;
+    } share;
     uint64_t spool_bytes_max;
     int64_t lease_ms;     /* length of a paging duty term; the uplink uses at least 30 s */
     int64_t heartbeat_ms; /* heartbeat interval, from 1 s to 10 s */

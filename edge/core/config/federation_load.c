@@ -700,6 +700,31 @@ static const struct config_field forward_fields[] = {
 };
 static const struct config_section forward_section = {"forward", KEYS(forward_fields)};
 
+static void parse_share_matchers(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    matchers_load(l, n, "matchers", l->mode, ret);
+}
+
+static const struct config_field share_fields[] = {
+    KEY_AT(enabled, share.enabled, BOOL,
+           "Whether to send the labels, state, start time and summary of each alert that is not "
+           "forwarded.",
+           .fallback = "false"),
+    KEY_AT(
+        matchers, share.matchers, CUSTOM,
+        "Matchers that an alert must satisfy to be shared. A silence is not shared if one of its "
+        "`=` matchers has a value that these matchers reject. By default, everything is shared.",
+        .type = "list of matchers", .parse = parse_share_matchers),
+    KEY_AT(silences, share.silences, BOOL,
+           "Whether to also share the silences that were created at this site.",
+           .fallback = "true"),
+    KEY_AT(max_bytes_per_second, share.bytes_per_s, SIZE,
+           "Maximum rate at which this edge shares data with all global nodes together, from "
+           "`1KiB` to `1MiB`.",
+           .fallback = "16KiB", .min = KIB(1), .max = MIB(1)),
+};
+static const struct config_section share_section = {"share", KEYS(share_fields)};
+
 static const struct config_field spool_fields[] = {
     KEY_AT(max_bytes, spool_bytes_max, SIZE, "Maximum size of the spool, from `1MiB` to `1024GiB`.",
            .fallback = "1GiB", .min = SPOOL_BYTES_MIN, .max = SPOOL_BYTES_MAX),
@@ -748,6 +773,10 @@ static const struct config_field fields[] = {
     KEY_WHOLE(forward, PART,
               "Settings that determine which alerts are forwarded to the global tier.",
               .section = &forward_section),
+    KEY_WHOLE(share, PART,
+              "Settings for showing this site's local alerts and silences at the global tier. "
+              "Shared alerts never open an incident.",
+              .section = &share_section),
     KEY_WHOLE(spool, PART,
               "Settings for the spool, the on-disk queue of alert updates for the global nodes.",
               .section = &spool_section),

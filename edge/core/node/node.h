@@ -89,6 +89,7 @@ struct edge_modules {
     struct peer_mirrors *peer_mirrors;
     struct stored_roster *roster;
     struct peer_roster *peer_roster;
+    struct edge_sharing *sharing;
     struct edge_routes *routes;
     struct edge_silences *silences;
     struct edge_overview *overview;

@@ -43,6 +43,7 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
              kv_bool("settled", uplink_settled(u, now)), KV("up_ms", now.mono_ms - u->started_ms),
              KV("firing", spool_stats(u->spool).firing));
     capabilities_write(&w, CAN_SNOOZE | CAN_PROBE | CAN_MESSAGE_LINKS |
+                               (u->config->share.enabled ? CAN_SNAPSHOTS : 0) |
                                (u->duty.fast.enabled ? CAN_SHORT_LEASE : 0));
     u->duty.nodes[i].needs_heartbeat = false;
     n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms) &&
@@ -235,6 +236,7 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
         orphaned_alerts_read(&n->orphaned, o, sent->sent_ms);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
+    n->accepts_snapshots = (capabilities_read_object(o) & CAN_SNAPSHOTS) != 0;
     measure_clock(u, n, sent, o, now);
     update_lowest_edge(u, n);
     if (connected)

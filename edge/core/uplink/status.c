@@ -150,6 +150,28 @@ void uplink_write_probes(const struct uplink *u, struct json_writer *w)
     json_close_object(w);
 }
 
+static bool has_backlog(const struct uplink *u, const struct uplink_node *n)
+{
+    return n->boundary > n->cursor || spool_high(u->spool) > n->cursor + UPLINK_BATCH_ROWS;
+}
+
+bool uplink_accepts_snapshots(const struct uplink *u, size_t node, struct now now)
+{
+    const struct uplink_node *n = u->nodes[node];
+
+    /* All nodes share the site's link, but a node that accepts no rows does not occupy it. */
+    for (size_t i = 0; i < u->nodes_n; i++) {
+        const struct channel *c = &u->nodes[i]->channels[CHANNEL_BACKLOG];
+
+        if (u->nodes[i]->channels[CHANNEL_RENEWAL].send_id != 0)
+            return false;
+        if (c->send_id != 0 && c->fails == 0 && has_backlog(u, u->nodes[i]))
+            return false;
+    }
+    return n->accepts_snapshots && n->reachable && !has_backlog(u, n) &&
+           now.mono_ms >= n->overloaded_until_ms;
+}
+
 bool uplink_spool_full(const struct uplink *u)
 {
     return !spool_admits(u->spool, SPOOL_ROW_FULL_BYTES);

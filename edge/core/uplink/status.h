@@ -33,6 +33,10 @@ struct str uplink_take_probe_request(struct uplink *u, struct arena *a);
  * error in reaching it. */
 void uplink_write_probes(const struct uplink *u, struct json_writer *w);
 
+/* Returns whether a part of the snapshot may be sent now to the node with this index. Alert
+ * updates, lease renewals and reconnecting edges take precedence. */
+bool uplink_accepts_snapshots(const struct uplink *u, size_t node, struct now now);
+
 bool uplink_spool_full(const struct uplink *u);
 /* Returns the name of the node that holds paging duty for this site as far as this edge knows, or
  * "" if there is none. */

@@ -69,6 +69,9 @@ void uplink_restore(struct uplink *u, const struct row_op *row, struct now now);
  * configured. Further calls do nothing. */
 void uplink_start(struct uplink *u, const struct engine_start *start, struct now now,
                   struct out *out);
+/* Returns whether the edge can be assumed to know every firing alert. That is true after a clean
+ * restart, and otherwise once senders have had resolve_timeout plus a minute to repeat them. */
+bool uplink_settled(const struct uplink *u, struct now now);
 /* Returns true exactly once per run, on the first call after the edge has become settled (see
  * uplink_settled). */
 bool uplink_now_settled(struct uplink *u, struct now now, struct out *out);

@@ -105,6 +105,7 @@ struct uplink_node {
     int64_t last_answer_ms;
     /* Number of edges that the node serves, from its last heartbeat response. 0 if not reported. */
     uint64_t edges;
+    bool accepts_snapshots; /* From the node's last heartbeat response. */
     /* State for sending resolutions first to a node that has too many alerts (see
      * send_resolves_first). */
     struct resolves_first {
@@ -250,9 +251,6 @@ void channel_fail(struct uplink *u, struct channel *c, struct now now);
 void channel_hold(struct channel *c, int64_t ms, struct now now);
 /* Returns the highest sequence number up to which at least `custody` global nodes have all rows. */
 uint64_t uplink_custody_cursor(const struct uplink *u);
-/* Returns whether the edge can be assumed to know every firing alert. That is true after a clean
- * restart, and otherwise once senders have had resolve_timeout plus a minute to repeat them. */
-bool uplink_settled(const struct uplink *u, struct now now);
 void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, struct now now,
                         struct out *out);
 /* Parses a response body as a JSON object, which the caller releases with json_object_put. If the

@@ -8,6 +8,8 @@
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
+#include "global/core/sharing/local_alerts.h"
+#include "global/core/sharing/receive.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -27,18 +29,32 @@ static uint64_t version(void *arg)
     return hash_mix(hash_mix(node_next_txn(g), silences), node_context(g)->configs);
 }
 
-static void *begin(void *arg, const struct overview_query *q UNUSED)
+static uint64_t version_with_local(void *arg)
 {
-    struct report_cursor *c = xcalloc(1, sizeof(*c));
+    return hash_mix(version(arg), snapshots_version(arg));
+}
 
-    report_cursor_init(arg, c);
-    return c;
+struct walk {
+    struct report_cursor forwarded;
+    struct local_walk local;
+};
+
+static void *begin(void *arg, const struct overview_query *q)
+{
+    struct walk *w = xcalloc(1, sizeof(*w));
+
+    report_cursor_init(arg, &w->forwarded);
+    local_walk_init(&w->local, arg, q);
+    return w;
 }
 
 static void end(void *arg, void *walk)
 {
-    report_cursor_clear(arg, walk);
-    free(walk);
+    struct walk *w = walk;
+
+    report_cursor_clear(arg, &w->forwarded);
+    local_walk_clear(&w->local);
+    free(w);
 }
 
 /* ---- Counting alerts ---- */
@@ -49,8 +65,8 @@ static const struct team *team_of(const struct global *g, const struct report *r
                                     : team_owner(node_config(g), report->s.labels);
 }
 
-static bool matches_query(const struct global *g, const struct overview_query *q,
-                          const struct report *report)
+static bool matches_query(const struct global *g, const struct walk *w,
+                          const struct overview_query *q, const struct report *report)
 {
     const struct api_filter *f = &q->filter;
     struct str cause = report_edge_cause(report);
@@ -61,7 +77,7 @@ static bool matches_query(const struct global *g, const struct overview_query *q
            (f->inhibited || !str_starts(cause, STR("inhibited:"))) &&
            (f->muted || !str_starts(cause, STR("muted:"))) &&
            api_filter_labels(&f->labels, report->s.labels) &&
-           (f->receiver == NULL || regex_match(f->receiver, team_of(g, report)->name)) &&
+           local_walk_selects(&w->local, q, team_of(g, report), report->s.labels) &&
            !report_is_duplicate(report, NULL);
 }
 
@@ -97,20 +113,23 @@ static void count_report(struct overview_tally *t, const struct overview_query *
 static bool count_slice(void *arg, void *walk, const struct overview_query *q,
                         struct overview_tally *t, struct now now UNUSED, size_t *cost)
 {
-    struct report_cursor *c = walk;
+    struct walk *w = walk;
+    struct report_cursor *c = &w->forwarded;
     size_t until = *cost + API_SLICE_COST_MAX;
 
-    while (c->next != NULL && *cost < until) {
+    while (q->forwarded && c->next != NULL && *cost < until) {
         const struct report *report = c->next;
 
         c->next = report_next(report);
         *cost += OVERVIEW_COST_SEEN;
-        if (!matches_query(arg, q, report))
+        if (!matches_query(arg, w, q, report))
             continue;
         count_report(t, q, report);
         *cost += OVERVIEW_COST_COUNTED;
     }
-    return c->next == NULL;
+    if (q->forwarded && c->next != NULL)
+        return false;
+    return !q->local || local_alerts_count(arg, &w->local, q, t, cost);
 }
 
 /* ---- Writing the response ---- */
@@ -133,7 +152,7 @@ static bool open_group(void *arg, const struct overview_query *q, const struct o
 
     if (report != NULL)
         overview_open_by(w, q, report->s.labels);
-    return report != NULL;
+    return report != NULL || local_alert_open_group(arg, q, g->best.ref, w);
 }
 
 static void put_silences(struct json_writer *w, const struct global *g, const struct report *report)
@@ -157,7 +176,9 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
     const struct global *g = arg;
     const struct report *report = find_report(g, ref);
 
-    if (report == NULL || !report->holds_open)
+    if (report == NULL)
+        return local_alert_write(g, ref, w);
+    if (!report->holds_open)
         return false;
     json_open_object(w);
     JSON_PUT(w, KV_HEX("fingerprint", report->fp));
@@ -182,7 +203,7 @@ void alerts_view_get(struct global *g, const struct engine_request *r, struct ou
         node_modules(g)->alerts_view->overviews =
             overviews_new(&(struct overview_source){.arg = g,
                                                     .by = STR("alertname"),
-                                                    .version = version,
+                                                    .version = version_with_local,
                                                     .begin = begin,
                                                     .count_slice = count_slice,
                                                     .end = end,
@@ -225,7 +246,11 @@ int64_t alerts_view_run(struct global *g, struct out *out)
 
 struct str alerts_view_etag(struct global *g, const struct engine_request *r, struct arena *a)
 {
-    return etag_make(r, str_from(node_context(g)->boot), version(g), node_now(g), a);
+    struct http_params q = http_query_parse(r->query, a);
+
+    return etag_make(r, str_from(node_context(g)->boot),
+                     http_param_bool(&q, "local", false) ? version_with_local(g) : version(g),
+                     node_now(g), a);
 }
 
 void alerts_view_metrics(const struct global *g, struct metrics *m)

@@ -26,6 +26,7 @@
 #include "global/core/profiles/contact_codes.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/rosters/rosters.h"
+#include "global/core/sharing/receive.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -127,6 +128,7 @@ void global_metrics(const struct global *g, struct buf *b)
     global_cluster_metrics(g, &m);
     clocks_metrics(g, &m);
     alerts_view_metrics(g, &m);
+    snapshots_metrics(g, &m);
     if (node_config(g) == NULL)
         return;
     alerting_metrics(g, &m);

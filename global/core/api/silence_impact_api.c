@@ -14,6 +14,8 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
+#include "global/core/sharing/local_alerts.h"
+#include "global/core/sharing/local_silences.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
@@ -69,11 +71,21 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     const bool *authorized =
         login_authorized_teams(node_config(g), request_subject(r), out_arena(out));
     size_t compared = 0;
-    struct json_writer *w = response_begin(out);
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    struct silence_filter filter;
+    struct json_writer *w;
 
+    if (!silence_filter_parse(g, &q, out_arena(out), &filter)) {
+        out_reply_error(out, r->id, 404, "team not found");
+        return;
+    }
+    w = response_begin(out);
+    if (http_param_bool(&q, "local", false))
+        local_silences_put(w, g, &filter);
     json_key_array(w, "silences");
     for (size_t i = 0; i < n; i++) {
-        if (v[i]->ends_wall_ms < node_now(g).wall_ms - EXPIRED_SHOWN_MS)
+        if (v[i]->ends_wall_ms < node_now(g).wall_ms - EXPIRED_SHOWN_MS ||
+            !silence_filter_passes(g, &filter, v[i]))
             continue;
         compared += report_count(g);
         add_silence(w, g, v[i], compared <= COMPARISONS_MAX,
@@ -134,10 +146,20 @@ static void add_next_occurrences(struct json_writer *w, const struct global *g,
     json_close_array(w);
 }
 
+static void put_local_matches(struct json_writer *w, struct local_matches m)
+{
+    if (m.covered + m.others == 0 && !m.incomplete)
+        return;
+    json_key(w, "local");
+    JSON_OBJECT(w, KV("alerts", m.covered), KV("of_other_teams", m.others),
+                kv_bool("incomplete", m.incomplete));
+}
+
 void global_silences_preview(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct arena *a = out_arena(out);
     size_t others, alerts, n;
+    struct local_matches local;
     struct matchers *sets;
     struct json_writer *w;
     struct silence s;
@@ -146,14 +168,16 @@ void global_silences_preview(struct global *g, const struct engine_request *r, s
     if (!global_silence_read(g, r, &s, out))
         return;
     alerts = global_silences_count(g, &s, &others);
+    local = local_alerts_match(g, &s);
     w = response_begin(out);
     JSON_PUT(w, KV("alerts", alerts), KV("of_other_teams", others),
              kv_bool("at_edges", silence_scope(node_config(g), silence_teams(node_config(g), &s, a),
                                                &s.sets[0], a, &sets, &n)));
+    put_local_matches(w, local);
     add_incidents(w, g, &s);
     add_next_occurrences(w, g, &s, a);
     silence_teams_write(w, node_config(g), &s);
-    warning = silence_match_warning(g, &s, a);
+    warning = silence_match_warning(g, &s, &local, a);
     json_put_nonempty(w, "warning", warning);
     out_reply_json(out, r->id, 200, json_finish(w));
     silence_clear(&s);

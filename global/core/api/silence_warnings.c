@@ -6,6 +6,8 @@
 #include "global/core/incident/incident.h"
 #include "global/core/inhibition/inhibition.h"
 #include "global/core/node/node.h"
+#include "global/core/sharing/local_alerts.h"
+#include "global/core/sharing/site_union.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/sites/reported_alerts.h"
 #include "global/core/sites/site_liveness.h"
@@ -16,18 +18,6 @@
 #define STARTS_SOON_MS MS_PER_H
 
 /* ---- Site matchers ---- */
-
-static bool matches_site(const struct matchers *m, const struct site *site)
-{
-    struct label l = {.name = STR("site"), .value = str_from(site->name)};
-
-    for (size_t i = 0; i < m->n; i++) {
-        if (str_eq_c(m->v[i].name, "site") &&
-            !matcher_matches(&m->v[i], (struct labels){.v = &l, .n = 1}))
-            return false;
-    }
-    return true;
-}
 
 static struct str format_known_sites(const struct global *g, struct arena *a)
 {
@@ -45,7 +35,7 @@ static struct str unknown_site_warning(const struct global *g, const struct matc
                                        struct arena *a)
 {
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
-        if (matches_site(m, s))
+        if (site_may_match(s, m))
             return STR_EMPTY;
     }
     if (site_first(g) == NULL)
@@ -120,11 +110,14 @@ static struct str unreachable_site_warning(const struct global *g, const struct 
     return STR_EMPTY;
 }
 
-static struct str matcher_warning(const struct global *g, const struct silence *s, struct arena *a)
+static struct str matcher_warning(const struct global *g, const struct silence *s,
+                                  bool matches_local, struct arena *a)
 {
     const struct matchers *m = &s->sets[0];
 
     for (size_t i = 0; i < m->n && !selects_system_alerts(m); i++) {
+        if (matches_local && !matcher_matches(&m->v[i], (struct labels){0}))
+            continue; /* A local alert has the label. */
         struct str warning = str_eq_c(m->v[i].name, "site") ? unknown_site_warning(g, m, a)
                                                             : unknown_label_warning(g, &m->v[i], a);
 
@@ -179,9 +172,10 @@ struct str join_warnings(struct str first, struct str second, struct arena *a)
                      first.n > 0 && second.n > 0 ? "; " : "", STR_ARG(second));
 }
 
-struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a)
+struct str silence_match_warning(const struct global *g, const struct silence *s,
+                                 const struct local_matches *local, struct arena *a)
 {
-    struct str warning = matcher_warning(g, s, a);
+    struct str warning = matcher_warning(g, s, local->covered + local->others > 0, a);
     /* Only the edges know which severities page, so the two usual ones are assumed. */
     struct str breadth = breadth_warning(g, s, STR("critical"), a);
 

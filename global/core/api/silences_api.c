@@ -8,6 +8,7 @@
 #include "common/core/model/matcher_contradictions.h"
 #include "common/core/model/tombstone.h"
 #include "common/core/mute/silence_check.h"
+#include "common/core/snapshot/snapshot.h"
 #include "global/core/api/silence_warnings.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
@@ -17,6 +18,7 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
+#include "global/core/sharing/local_alerts.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
@@ -129,31 +131,18 @@ struct str global_silence_edit_error(const struct global *g, const struct silenc
         STR_ARG(s->created_by));
 }
 
-/* Returns the labels that the silence requires to have one exact value. */
-static struct labels equal_labels(const struct silence *s, struct arena *a)
-{
-    struct labels ret = {.n = 0};
-
-    for (size_t i = 0; i < s->sets[0].n; i++) {
-        const struct matcher *m = &s->sets[0].v[i];
-
-        if (m->op == MATCH_EQ)
-            ret = labels_with(a, ret, m->name, m->value);
-    }
-    return ret;
-}
-
 static struct str other_teams_error(const struct global *g, const struct silence *s,
                                     struct arena *a)
 {
     const struct global_config *c = node_config(g);
 
     if (c->access != NULL)
-        return arena_fmt(a,
-                         "you can only silence your own teams' alerts, and these matchers select "
-                         "only alerts of other teams; " STR_FMT,
-                         STR_ARG(missing_role_error(c, s->created_by, ROLE_RESPONDER,
-                                                    team_owner(c, equal_labels(s, a)), a)));
+        return arena_fmt(
+            a,
+            "you can only silence your own teams' alerts, and these matchers select "
+            "only alerts of other teams; " STR_FMT,
+            STR_ARG(missing_role_error(c, s->created_by, ROLE_RESPONDER,
+                                       team_owner(c, snapshot_fixed_labels(&s->sets[0], a)), a)));
     return arena_fmt(a,
                      "you can only silence your own teams' alerts, and these matchers select "
                      "only alerts of teams that " STR_FMT " is not a member of",
@@ -258,12 +247,13 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
 }
 
 static struct str other_teams_warning(const struct global *g, const struct silence *s,
-                                      struct arena *a)
+                                      size_t local_others, struct arena *a)
 {
     size_t others = 0;
 
     if (silence_has_team_record(s))
         (void)global_silences_count(g, s, &others);
+    others += local_others;
     if (others == 0)
         return STR_EMPTY;
     return arena_fmt(
@@ -275,8 +265,9 @@ static struct str other_teams_warning(const struct global *g, const struct silen
 /* Returns all warnings for the author of the silence as one string, which may be empty. */
 static struct str collect_warnings(const struct global *g, const struct silence *s, struct arena *a)
 {
-    struct str warning =
-        join_warnings(other_teams_warning(g, s, a), silence_match_warning(g, s, a), a);
+    struct local_matches local = local_alerts_match(g, s);
+    struct str warning = join_warnings(other_teams_warning(g, s, local.others, a),
+                                       silence_match_warning(g, s, &local, a), a);
 
     if (global_silence_applies_at_edges(g, s))
         return warning;

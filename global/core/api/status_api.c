@@ -8,6 +8,7 @@
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/file_hashes.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/sharing/site_summary.h"
 #include "global/core/sites/paging_duty_lease.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
@@ -16,16 +17,20 @@
 
 #define UNREACHABLE_NAMED_MAX 5
 
-static void add_stream(struct json_writer *w, const struct global *g, const struct stream *s)
+static void add_stream(struct json_writer *w, const struct global *g, const struct stream *s,
+                       bool local)
 {
-    JSON_OBJECT(w, KV("node", s->node), KV("group", s->group), KV("stream", s->uuid),
-                kv_bool("live", stream_live(s)), kv_bool("reachable", site_contact_has_edge(g, s)),
-                KV("last_seen_ms_ago",
-                   s->last_heard_mono_ms < 0 ? -1 : node_now(g).mono_ms - s->last_heard_mono_ms),
-                KV("duty_holder", duty_reported_lately(g, s) ? str_from(s->holder) : STR_EMPTY),
-                KV("granted_by", s->granter), kv_bool("settled", s->settled),
-                KV("epoch", s->at.epoch), KV("cursor", s->at.cursor), KV("high", s->high),
-                KV("firing", s->firing_n));
+    json_open_object(w);
+    JSON_PUT(w, KV("node", s->node), KV("group", s->group), KV("stream", s->uuid),
+             kv_bool("live", stream_live(s)), kv_bool("reachable", site_contact_has_edge(g, s)),
+             KV("last_seen_ms_ago",
+                s->last_heard_mono_ms < 0 ? -1 : node_now(g).mono_ms - s->last_heard_mono_ms),
+             KV("duty_holder", duty_reported_lately(g, s) ? str_from(s->holder) : STR_EMPTY),
+             KV("granted_by", s->granter), kv_bool("settled", s->settled), KV("epoch", s->at.epoch),
+             KV("cursor", s->at.cursor), KV("high", s->high), KV("firing", s->firing_n));
+    if (local)
+        site_summary_put_edge(w, g, s);
+    json_close_object(w);
 }
 
 /* Writes when the site's edges last paged on standby, if they have reported that to this node. */
@@ -54,6 +59,8 @@ static struct str holder_of(const struct global *g, const struct site *s)
 
 void sites_list(struct global *g, const struct engine_request *r, struct out *out)
 {
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    bool local = http_param_bool(&q, "local", false);
     struct json_writer *w = response_begin(out);
 
     response_put_globals(w, g);
@@ -76,9 +83,11 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
         if (s->silent && s->since_wall_ms > 0)
             json_put_time(w, "unreachable_since", s->since_wall_ms);
         put_last_standby(w, s);
+        if (local)
+            site_summary_put(w, g, s, http_param_bool(&q, "alerts", true));
         json_key_array(w, "streams");
         TAILQ_FOREACH (st, &s->streams, site_link)
-            add_stream(w, g, st);
+            add_stream(w, g, st, local);
         json_close_array(w);
         json_close_object(w);
     }

@@ -9,6 +9,7 @@
 #include "global/core/node/rejected_requests.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/rosters/rosters.h"
+#include "global/core/sharing/receive.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/paging_duty_lease.h"
@@ -181,6 +182,7 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     json_put_flag(w, "vacant", duty_is_vacant(g, s));
     json_put_flag(w, "short_lease", duty_offers_short_lease(s));
     json_put_flag(w, "storage_failing", node_storage_is_failing(g));
+    capabilities_write(w, s->capabilities & CAN_SNAPSHOTS);
     ingest_put_kinds(w);
     put_streams(w, g, s);
     orphans_ask(g, s, w);
@@ -218,6 +220,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
             rosters_on_heartbeat(g, s, body);
+            snapshots_on_heartbeat(g, s);
             orphans_read_answers(g, s, body, out);
             reports_review_site(g, s->site, out);
             standby_on_progress(g, s, out);

@@ -6,6 +6,7 @@
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/federation/renewals.h"
 #include "global/core/node/rejected_requests.h"
+#include "global/core/sharing/receive.h"
 
 static const struct route {
     const char *method, *path;
@@ -17,6 +18,7 @@ static const struct route {
     {"POST", "/federation/v1/digests", digest_request},
     {"GET", "/federation/v1/directives", directives_request},
     {"POST", "/federation/v1/journal", journal_request},
+    {"POST", "/federation/v1/snapshots", snapshot_request},
 };
 
 void federation_request(struct global *g, const struct engine_request *r, struct out *out)

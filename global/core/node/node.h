@@ -133,6 +133,9 @@ struct node_modules {
     struct self_check *self_check;
     struct status_requests *status_requests;
 
+    /* sharing/ */
+    struct snapshots *snapshots;
+
     /* federation/ */
     struct ingest *ingest;
     struct stream_relay *relay;

@@ -8,6 +8,7 @@
 #include "global/core/node/node.h"
 #include "global/core/node/rejected_requests.h"
 #include "global/core/node/rows.h"
+#include "global/core/sites/edge_snapshot.h"
 #include "global/core/sites/federation_codec.h"
 #include "global/core/sites/site_liveness.h"
 #include "global/core/sites/site_liveness_internal.h"
@@ -42,6 +43,7 @@ void streams_free(struct global *g)
     HASH_ITER (hh, t->by_uuid, s, s_next) {
         HASH_DEL(t->by_uuid, s);
         id_map_clear(&s->reports_by_fp);
+        edge_snapshot_free(s->snapshot);
         free(s);
     }
     HASH_ITER (hh, t->sites, site, site_next_one) {
@@ -216,6 +218,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
     heap_remove(&t->poll, &s->poll);
     HASH_DEL(t->by_uuid, s);
     id_map_clear(&s->reports_by_fp);
+    edge_snapshot_free(s->snapshot);
     free(s);
 }
 

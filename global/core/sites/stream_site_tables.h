@@ -194,6 +194,8 @@ struct stream {
      * these edges can first return this node's earlier mirrors. */
     int64_t hold_polls_until_mono_ms;
 
+    struct edge_snapshot *snapshot; /* Owned. NULL unless the edge has sent one. */
+
     /* All reports of this stream, firing or resolved, oldest first. */
     TAILQ_HEAD(, report) reports;
     struct id_map reports_by_fp;

@@ -42,6 +42,10 @@ struct overview_query {
     struct api_filter filter; /* filter.arena holds all strings of the query */
     bool one;                 /* select only the alert with fingerprint `fp` */
     uint64_t fp;
+    /* Parameters that only a global node uses. */
+    bool local, forwarded; /* which of the sites' alerts to include */
+    struct str team;       /* select only the alerts of this team and the teams below it */
+    struct str hosts_of;   /* select only the alerts for the hosts of this incident */
     /* Parameters of a query for groups. */
     const struct str *by; /* labels to group by; if empty, the notification groups are used */
     size_t by_n;
@@ -63,6 +67,8 @@ struct overview_item {
     int64_t starts_wall_ms;
     unsigned severity; /* result of overview_rank */
     bool active;       /* the alert is not suppressed, so it causes notifications */
+    bool local;        /* a site has shared the alert, but not forwarded it */
+    unsigned omitted;  /* if not 0, the item stands for this many alerts that cannot be shown */
     /* Returns the string that breaks ties between otherwise equal alerts. It is only called when
      * needed, and the string is only borrowed for the call. */
     struct str (*word)(const void *of);
@@ -84,6 +90,7 @@ struct overview_picks { /* The top entries so far. They are unordered until over
 struct overview_group {
     uint64_t key;
     uint32_t alerts, active;   /* number of all alerts and of active alerts */
+    uint32_t local, omitted;   /* see struct overview_item */
     struct overview_pick best; /* the group's top alert, except that `word` comes from the group */
     uint64_t first;            /* final tie-breaker between groups */
     union {
@@ -99,7 +106,7 @@ struct overview_tally {
     uint32_t *slots;   /* hash table by key; each slot is an index in `v` plus 1, or 0 if free */
     size_t slots_n;    /* a power of two */
     uint64_t left_out; /* number of alerts in groups beyond OVERVIEW_COUNTED_MAX */
-    uint64_t alerts, active;
+    uint64_t alerts, active, local;
 };
 
 void overview_tally_clear(struct overview_tally *t);
@@ -112,6 +119,7 @@ const char *overview_severity(const struct overview_pick *p);
 /* Returns the rank of a severity label value. 0 is the most severe, and all unknown values have the
  * rank OVERVIEW_RANKS - 1. */
 unsigned overview_rank(struct str severity);
+const char *overview_rank_name(unsigned rank); /* Returns "" for unknown severities. */
 #define OVERVIEW_RANKS 6
 
 #define OVERVIEW_NO_MATCH 2 /* best.ref.v[0] of a completion that lacks the typed substring */

@@ -27,11 +27,14 @@ unsigned overview_rank(struct str severity)
     return RANK_OTHER;
 }
 
+const char *overview_rank_name(unsigned rank)
+{
+    return rank < ARRAY_SIZE(severities) ? severities[rank] : "";
+}
+
 const char *overview_severity(const struct overview_pick *p)
 {
-    uint64_t rank = p->order >> RANK_SHIFT;
-
-    return rank < ARRAY_SIZE(severities) ? severities[rank] : "";
+    return overview_rank_name((unsigned)(p->order >> RANK_SHIFT));
 }
 
 /* Packs the first 8 bytes of a string into a number that sorts in the same order. */
@@ -201,6 +204,7 @@ void overview_count_in(struct overview_tally *t, const struct overview_query *q,
         .order = order_of(item->active ? item->severity : RANK_SUPPRESSED, starts),
         .ref = item->ref};
     size_t each = overview_alerts_per_group(q, t->n);
+    unsigned n = item->omitted > 0 ? item->omitted : 1;
 
     if (g->alerts == 0 || pick.ref.v[0] < g->first)
         g->first = pick.ref.v[0];
@@ -208,9 +212,11 @@ void overview_count_in(struct overview_tally *t, const struct overview_query *q,
         g->best.order = pick.order;
         g->best.ref = pick.ref;
     }
-    g->alerts++;
-    g->active += item->active;
-    if (!may_keep(&g->picks, each, pick.order))
+    g->alerts += n;
+    g->active += item->active ? n : 0;
+    g->local += item->local ? n : 0;
+    g->omitted += item->omitted;
+    if (item->omitted > 0 || !may_keep(&g->picks, each, pick.order))
         return;
     pick.word = sort_prefix(item->word(item->of));
     keep_best(&g->picks, each, &pick, t->arena);

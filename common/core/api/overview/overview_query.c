@@ -55,6 +55,10 @@ int overview_query_parse(struct overview_query *q, struct str query, bool comple
         *ret_error = STR("parameter \"fingerprint\" must be 16 hexadecimal digits");
         return -EINVAL;
     }
+    q->local = http_param_bool(&p, "local", false);
+    q->forwarded = http_param_bool(&p, "forwarded", true);
+    q->team = http_param_get(&p, "team");
+    q->hosts_of = http_param_get(&p, "hosts_of");
     q->is_completion = completes;
     q->name = http_param_get(&p, "name");
     q->like = http_param_get(&p, "like");

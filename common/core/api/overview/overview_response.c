@@ -73,6 +73,8 @@ static void add_group(struct overview *o, const struct overview_source *s, struc
         return;
     json_put_u64(w, "alerts", g->alerts);
     json_put_u64(w, "active", g->active);
+    if (o->query.local)
+        JSON_PUT(w, KV("local", g->local), KV("omitted", g->omitted));
     json_put_str(w, "severity", str_from(overview_severity(&g->best)));
     json_key_array(w, "shown");
     overview_sort(&g->picks);
@@ -94,6 +96,8 @@ static void add_groups(struct overview *o, const struct overview_source *s, stru
 
     json_put_u64(w, "alerts", o->tally.alerts);
     json_put_u64(w, "active", o->tally.active);
+    if (o->query.local)
+        json_put_u64(w, "local", o->tally.local);
     json_put_u64(w, "matching_groups", o->tally.n);
     json_key_array(w, "groups");
     for (size_t i = 0; i < best.n && w->out->n < OVERVIEW_BYTES_MAX; i++) {

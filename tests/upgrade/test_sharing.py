@@ -1,0 +1,34 @@
+"""Edges share their local alerts while a global node and another site run a release without that feature."""
+from pathlib import Path
+
+import pytest
+from cluster import Receiver, wait_for
+from released import VERSIONS
+from test_nodes import ALERTMANAGER_YML, GLOBAL_YML, PATIENCE_S, Mixed
+
+
+def test_an_older_node_at_either_end_shares_nothing_and_pages(tmp_path, release):
+    if VERSIONS.index(release.version) > VERSIONS.index("0.6.0"):
+        pytest.skip("0.6.0 is the latest release that cannot share local alerts")
+    c = Mixed(tmp_path, release)
+    receiver = Receiver(c.port("receiver"), c.path("rows.jsonl"))
+    c.sites = {"fra1": ["e1"], "ams1": ["e1"]}
+    c.upgraded |= {"g2", "fra1/e1"}
+    c.make_pki()
+    c.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+    c.write("fra1-e1.yml", c.federation_yml("fra1", "e1") + "share: {enabled: true}\n")
+
+    def shared():
+        return {s["site"]: (s["local"]["state"] != "off", s["alerts"]["info"]) for s in c.ask("g2", "/api/v1/sites?local=true")[1]["sites"]}
+
+    try:
+        c.start_all()
+        for site in c.sites:
+            assert c.post_alerts(site, "e1", [{"labels": {"alertname": "FanSlow", "severity": "info"}}]) == 200
+            c.fire(site, f"Down-{site}")
+        wait_for("the local alert", PATIENCE_S, lambda: shared() == {"fra1": (True, 1), "ams1": (False, 0)}, every=0.5)
+        wait_for("the pages", PATIENCE_S, lambda: {r["body"]["tocsin"]["title"] for r in receiver.pages()} >= {"Down-fra1", "Down-ams1"})
+        assert "snapshots" not in Path(c.path("g1.log")).read_text()
+    finally:
+        c.stop()
+        receiver.close()
