@@ -63,7 +63,7 @@ buttons:
   slack: {signing_secrets: [SECRET-0123456789abcdef]}
   telegram: {webhook_secrets: [SECRET-0123456789abcdef]}
 access:
-  grants: [{role: admin, team: root, users: [alice]}]
+  grants: [{role: admin, team: root, users: [alice]}, {sites: [fra1], users: [alice]}]
   tokens:
     - {name: ci, hash: "sha256:HASH1", expires: never, role: viewer}
     - {name: job, hash: "sha256:HASH2", expires: never, purpose: heartbeats}
@@ -105,6 +105,7 @@ CHANGES = {
     "buttons.slack.http_config": {"proxy_url": "http://a:SECRET@proxy.example.org"},
     "users.0.logins": ["SECRET@example.org"], "access.accounts": ["dan"], "access.logins": {"SECRET@example.org": "bob"},
     "access.login_domains": ["example.org"], "access.session_lifetime": "1h", "access.grants.0.role": "responder",
+    "access.grants.1.sites": ["ams1"],
     "access.grants.0.team": "storage", "access.grants.0.users": ["bob"], "access.grants.0.groups": ["sre"], "access.tokens.0.name": "cd",
     "access.tokens.0.hash": "sha256:" + "e" * 64, "access.tokens.0.expires": "2035-01-01", "access.tokens.0.role": "admin",
     "access.tokens.0.team": "storage", "access.tokens.1.purpose": "metrics", "access.tokens.1.heartbeats": ["backup"],

@@ -357,8 +357,11 @@ static void describe_role(struct builder *b, const struct grant *v, size_t n)
         size_t n, cap;
     } users = {0}, groups = {0};
 
-    begin_subject(b, FACT_GRANT,
-                  arena_fmt(b->arena, "%s of " STR_FMT, role_name(v->role), STR_ARG(v->team)));
+    begin_subject(
+        b, FACT_GRANT,
+        v->role == ROLE_NONE
+            ? arena_fmt(b->arena, "silencing at site " STR_FMT, STR_ARG(v->team))
+            : arena_fmt(b->arena, "%s of " STR_FMT, role_name(v->role), STR_ARG(v->team)));
     for (const struct grant *g = v; g < v + n; g++) {
         for (size_t i = 0; i < g->users.n; i++)
             *ARENA_PUSH(b->arena, &users) = g->users.v[i];
@@ -371,13 +374,26 @@ static void describe_role(struct builder *b, const struct grant *v, size_t n)
 
 static void describe_grants(struct builder *b, const struct grant *v, size_t n)
 {
-    struct grant *sorted = arena_copy(b->arena, v, n * sizeof(*v));
+    struct {
+        struct grant *v;
+        size_t n, cap;
+    } all = {0};
 
-    qsort(sorted, n, sizeof(*sorted), cmp_grant);
-    for (size_t first = 0, end = 1; end <= n; end++) {
-        if (end < n && cmp_grant(&sorted[first], &sorted[end]) == 0)
+    /* Each granted site becomes a grant without a role, with the site in place of the team. */
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k == 0 || k < v[i].sites.n; k++) {
+            struct grant *g = ARENA_PUSH(b->arena, &all);
+
+            *g = v[i];
+            g->team = g->sites.n > 0 ? g->sites.v[k] : g->team;
+        }
+    }
+    if (all.n > 1)
+        qsort(all.v, all.n, sizeof(*all.v), cmp_grant);
+    for (size_t first = 0, end = 1; end <= all.n; end++) {
+        if (end < all.n && cmp_grant(&all.v[first], &all.v[end]) == 0)
             continue;
-        describe_role(b, &sorted[first], end - first);
+        describe_role(b, &all.v[first], end - first);
         first = end;
     }
 }

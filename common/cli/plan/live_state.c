@@ -295,7 +295,7 @@ static int compare_silence(const struct comparison *c, const struct scopes *scop
 {
     const struct global_config *new = c->configs[SIDE_NEW];
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct str state = STR_EMPTY, text = STR_EMPTY;
+    struct str state = STR_EMPTY, text = STR_EMPTY, site = STR_EMPTY;
     struct silence s = {.id = STR_EMPTY};
     struct json_object *teams = NULL;
     struct matchers matchers = {0};
@@ -303,7 +303,8 @@ static int compare_silence(const struct comparison *c, const struct scopes *scop
     bool *lost = ARENA_ARRAY(a, bool, new->teams_n);
 
     if (JSON_GET(o, err, INTO("id", &s.id), INTO("created_by", &s.created_by),
-                 INTO("state", &state), INTO("matchers", &text), INTO_ARRAY("teams", &teams)) < 0)
+                 INTO("state", &state), INTO("matchers", &text), INTO_ARRAY("teams", &teams),
+                 INTO("granted_site", &site)) < 0)
         return err->code;
     if (str_eq_c(state, "expired"))
         return 0;
@@ -311,6 +312,10 @@ static int compare_silence(const struct comparison *c, const struct scopes *scop
     if (matchers_parse(text, MATCHER_UTF8, a, &matchers, NULL) < 0)
         matchers_clear(&matchers);
     s.annotations = team_record(teams, a);
+    s.sets = &matchers;
+    s.sets_n = 1;
+    if (site.n > 0)
+        silence_record_site(&s, NULL, c->configs[SIDE_OLD], a);
     was_covered = silence_teams(c->configs[SIDE_OLD], &s, a);
     is_covered = silence_teams(new, &s, a);
     for (size_t i = 0; i < new->teams_n; i++)

@@ -98,6 +98,14 @@ static struct need need_of(struct global *g, const struct endpoint_match *m, str
                          p == PERMISSION_OWN_TEAM && i != NULL ? i->team : NULL};
 }
 
+/* The handlers of these endpoints limit the holder of a site grant to the granted sites. */
+static bool is_allowed_by_site_grant(const struct global_config *c, const struct endpoint_match *m,
+                                     const struct engine_request *r, struct arena *a)
+{
+    return str_starts(str_from(m->exact->action), STR("silence.")) &&
+           subject_sites(c, request_subject(r), a).n > 0;
+}
+
 struct str request_denial(struct global *g, const struct endpoint_match *m,
                           const struct engine_request *r, struct arena *a)
 {
@@ -114,7 +122,8 @@ struct str request_denial(struct global *g, const struct endpoint_match *m,
                                STR_ARG(r->who.user));
     need = need_of(g, m, r->who.user, a);
     /* Everyone who can log in may view everything. */
-    if (need.role <= ROLE_VIEWER || subject_role(c, request_subject(r), need.team) >= need.role)
+    if (need.role <= ROLE_VIEWER || subject_role(c, request_subject(r), need.team) >= need.role ||
+        is_allowed_by_site_grant(c, m, r, a))
         return STR_EMPTY;
     return missing_role_error(c, r->who.user, need.role, need.team, a);
 }

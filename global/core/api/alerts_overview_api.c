@@ -160,7 +160,7 @@ static void put_silences(struct json_writer *w, const struct global *g, const st
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
     size_t n = report->silenced
-                   ? global_silences_match(g, report->s.labels,
+                   ? global_silences_match(g, report->s.labels, ALERT_FROM_EDGE,
                                            incident_assigned_team(g, report->incident), a, &v)
                    : 0;
 
@@ -198,7 +198,13 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
 void alerts_view_get(struct global *g, const struct engine_request *r, struct out *out)
 {
     bool is_completion = str_starts(r->path, STR("/api/tocsin/v1/labels"));
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    struct str team = http_param_get(&q, "team");
 
+    if (team.n > 0 && global_config_find_team(node_config(g), team) == NULL) {
+        out_reply_error(out, r->id, 400, "team not found");
+        return;
+    }
     if (node_modules(g)->alerts_view->overviews == NULL)
         node_modules(g)->alerts_view->overviews =
             overviews_new(&(struct overview_source){.arg = g,

@@ -82,7 +82,7 @@ static void add_silenced_by(struct json_writer *w, const struct global *g,
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
     size_t n = report->silenced
-                   ? global_silences_match(g, report->s.labels,
+                   ? global_silences_match(g, report->s.labels, ALERT_FROM_EDGE,
                                            incident_assigned_team(g, report->incident), a, &v)
                    : 0;
 

@@ -74,6 +74,7 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
                                                                     : STR("muted"));
     if (report == NULL || report->silenced)
         global_silences_put_matching(w, g, report != NULL ? report->s.labels : i->system->labels,
+                                     report != NULL ? ALERT_FROM_EDGE : ALERT_FROM_GLOBAL,
                                      incident_assigned_team(g, i));
 }
 

@@ -21,11 +21,13 @@ struct lost_silences {
 static void add_alert(const struct global *g, const struct incident *i, struct labels l,
                       const struct team *to, struct lost_silences *lost)
 {
-    if (global_silences_mute(g, l, to))
+    enum alert_origin origin = i->system != NULL ? ALERT_FROM_GLOBAL : ALERT_FROM_EDGE;
+
+    if (global_silences_mute(g, l, origin, to))
         return;
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
-    size_t n = global_silences_match(g, l, incident_assigned_team(g, i), a, &v);
+    size_t n = global_silences_match(g, l, origin, incident_assigned_team(g, i), a, &v);
 
     for (size_t k = 0; k < n; k++) {
         if (str_is_among(v[k]->id, lost->ids, lost->n))

@@ -70,13 +70,14 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     size_t n = silence_set_query(global_silences_set(g), &all, node_now(g), out_arena(out), &v);
     const bool *authorized =
         login_authorized_teams(node_config(g), request_subject(r), out_arena(out));
+    struct str_list sites = subject_sites(node_config(g), request_subject(r), out_arena(out));
     size_t compared = 0;
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct silence_filter filter;
     struct json_writer *w;
 
     if (!silence_filter_parse(g, &q, out_arena(out), &filter)) {
-        out_reply_error(out, r->id, 404, "team not found");
+        out_reply_error(out, r->id, 400, "team not found");
         return;
     }
     w = response_begin(out);
@@ -89,7 +90,7 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
             continue;
         compared += report_count(g);
         add_silence(w, g, v[i], compared <= COMPARISONS_MAX,
-                    global_silence_edit_error(g, v[i], authorized, out_arena(out)));
+                    global_silence_edit_error(g, v[i], sites, authorized, out_arena(out)));
     }
     json_close_array(w);
     out_reply_json(out, r->id, 200, json_finish(w));
@@ -104,7 +105,8 @@ static bool affects_incident(const struct global *g, const struct silence *s,
 
     if (i->system != NULL)
         return matchers_match(&s->sets[0], i->system->labels) &&
-               silence_covers_team(node_config(g), s, incident_team_for(g, i, i->system->labels));
+               silence_covers(node_config(g), s, incident_team_for(g, i, i->system->labels),
+                              ALERT_FROM_GLOBAL);
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         if (report->holds_open && matchers_match(&s->sets[0], report->s.labels) &&
             silence_covers_team(node_config(g), s, incident_team_for(g, i, report->s.labels)))

@@ -120,15 +120,29 @@ static bool has_any_team(const struct global *g, struct subject login, struct ar
 }
 
 struct str global_silence_edit_error(const struct global *g, const struct silence *s,
-                                     const bool *authorized, struct arena *a)
+                                     struct str_list sites, const bool *authorized, struct arena *a)
 {
-    if (silence_is_within(node_config(g), s, authorized))
+    if (silence_is_within(node_config(g), s, authorized) ||
+        str_is_among(silence_granted_site(s), sites.v, sites.n))
         return STR_EMPTY;
     return arena_fmt(
         a,
         "you cannot edit this silence by " STR_FMT
         " because it covers teams that you are not a member of; create a new silence instead",
         STR_ARG(s->created_by));
+}
+
+/* Explains how the author's site grant is used, unless there is none or the silence uses it. */
+static struct str site_grant_hint(const struct global *g, const struct silence *s, struct arena *a)
+{
+    struct str_list sites = subject_sites(node_config(g), silence_author(node_config(g), s), a);
+
+    if (sites.n == 0 || silence_granted_site(s).n > 0)
+        return STR_EMPTY;
+    return arena_fmt(a,
+                     "to silence the alerts of any team at one of your sites, create a silence "
+                     "with a matcher such as site=\"" STR_FMT "\"",
+                     STR_ARG(sites.v[0]));
 }
 
 static struct str other_teams_error(const struct global *g, const struct silence *s,
@@ -172,31 +186,33 @@ static bool matches_reassigned_incident(const struct global *g, const struct sil
 static struct str permission_error(const struct global *g, const struct silence *s, struct arena *a)
 {
     const struct silence *old = silence_set_find(global_silences_set(g), s->id);
+    struct subject author = silence_author(node_config(g), s);
+    struct str_list sites = subject_sites(node_config(g), author, a);
     struct str error = STR_EMPTY;
     struct matchers *sets;
     size_t n;
 
-    if (!has_any_team(g, silence_author(node_config(g), s), a))
+    if (!has_any_team(g, author, a) && sites.n == 0)
         return arena_fmt(
             a,
             "permission denied: " STR_FMT
             " is not a member of any team; add the user to a team's \"members\" in global.yml",
             STR_ARG(s->created_by));
+    if (!has_any_team(g, author, a) && silence_granted_site(s).n == 0)
+        return arena_fmt(a, "permission denied: " STR_FMT, STR_ARG(site_grant_hint(g, s, a)));
     if (old != NULL)
-        error = global_silence_edit_error(
-            g, old, login_authorized_teams(node_config(g), silence_author(node_config(g), s), a),
-            a);
+        error = global_silence_edit_error(g, old, sites,
+                                          login_authorized_teams(node_config(g), author, a), a);
     if (error.n > 0)
         return error;
     if (!silence_scope(node_config(g), silence_teams(node_config(g), s, a), &s->sets[0], a, &sets,
                        &n) ||
         n > 0 || matches_reassigned_incident(g, s))
         return STR_EMPTY;
-    if (silence_scope(node_config(g),
-                      login_authorized_teams(node_config(g), silence_author(node_config(g), s), a),
+    if (silence_scope(node_config(g), login_authorized_teams(node_config(g), author, a),
                       &s->sets[0], a, &sets, &n) &&
         n == 0)
-        return other_teams_error(g, s, a);
+        return join_warnings(other_teams_error(g, s, a), site_grant_hint(g, s, a), a);
     return STR("this silence was created for other teams and cannot be extended to more teams; "
                "create a new silence");
 }
@@ -226,6 +242,7 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
     }
     /* Ignore createdBy in the body, because permissions depend on the login. */
     silence_set_author(&s, request_subject(r), a);
+    silence_record_site(&s, find_edited_silence(g, &s), node_config(g), a);
     silence_record_teams(&s, find_edited_silence(g, &s), node_config(g), a);
     reason = validation_error(g, &s, a);
     if (reason.n == 0 && silence_copy_checked(&s, false, a, ret, &err) < 0)
@@ -249,6 +266,9 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
 static struct str other_teams_warning(const struct global *g, const struct silence *s,
                                       size_t local_others, struct arena *a)
 {
+    struct str teams =
+        labels_get(s->annotations,
+                   silence_granted_site(s).n > 0 ? STR(SILENCE_SITE_TEAMS) : STR(SILENCE_TEAMS));
     size_t others = 0;
 
     if (silence_has_team_record(s))
@@ -256,10 +276,12 @@ static struct str other_teams_warning(const struct global *g, const struct silen
     others += local_others;
     if (others == 0)
         return STR_EMPTY;
-    return arena_fmt(
-        a, "%zu matching %s not silenced, because this silence covers only these teams: " STR_FMT,
-        others, others == 1 ? "alert is" : "alerts are",
-        STR_ARG(labels_get(s->annotations, STR(SILENCE_TEAMS))));
+    return join_warnings(
+        arena_fmt(
+            a,
+            "%zu matching %s not silenced, because this silence covers only these teams: " STR_FMT,
+            others, others == 1 ? "alert is" : "alerts are", STR_ARG(teams)),
+        site_grant_hint(g, s, a), a);
 }
 
 /* Returns all warnings for the author of the silence as one string, which may be empty. */
@@ -361,14 +383,27 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     reply_stored(g, r, api_silence_created_json(id, warning, a), out);
 }
 
+static bool may_expire(const struct global_config *c, struct subject user, const struct silence *s)
+{
+    return c->access == NULL || subject_role(c, user, NULL) >= ROLE_RESPONDER ||
+           subject_has_site(c, user, silence_granted_site(s));
+}
+
 void global_silence_delete(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct silence *s;
 
     if (!pending_write_may_begin(g, r, out))
         return;
-    if (silence_set_find(global_silences_set(g), id_from_path(r)) == NULL) {
+    s = silence_set_find(global_silences_set(g), id_from_path(r));
+    if (s == NULL) {
         api_reply_empty(out, r, 404);
+        return;
+    }
+    if (!may_expire(node_config(g), request_subject(r), s)) {
+        api_reply_string(
+            out, r, 403,
+            missing_role_error(node_config(g), r->who.user, ROLE_RESPONDER, NULL, out_arena(out)));
         return;
     }
     s = global_silences_expire(g, id_from_path(r), out);
@@ -380,11 +415,11 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
 }
 
 void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l,
-                                  const struct team *assigned)
+                                  enum alert_origin origin, const struct team *assigned)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct silence *const *v;
-    size_t n = global_silences_match(g, l, assigned, a, &v);
+    size_t n = global_silences_match(g, l, origin, assigned, a, &v);
 
     json_key_array(w, "silenced_by");
     for (size_t i = 0; i < n; i++)

@@ -1,9 +1,10 @@
 /* Implements Alertmanager's silences API for global silences. A silence is always attributed to the
- * logged-in user, and covers only the teams that the user is authorized for. Any logged-in user may
+ * logged-in user, and covers only the teams that the user is authorized for. Any responder may
  * expire any silence. */
 #pragma once
 
-#include "common/core/model/labels.h"
+#include "common/core/schema/schema.h"
+#include "global/core/silences/silences.h"
 
 struct engine_request;
 struct global;
@@ -14,17 +15,19 @@ struct silence;
 /* Writes "silenced_by", an array with the ID, author, comment and end time of each active global
  * silence that matches the labels and covers their team. */
 void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l,
-                                  const struct team *assigned);
+                                  enum alert_origin origin, const struct team *assigned);
 
 void global_silences_list(struct global *g, const struct engine_request *r, struct out *out);
 void global_silences_post(struct global *g, const struct engine_request *r, struct out *out);
 void global_silence_show(struct global *g, const struct engine_request *r, struct out *out);
 void global_silence_delete(struct global *g, const struct engine_request *r, struct out *out);
 
-/* Returns why a user who is authorized for these teams may not edit the silence, or "". The user
- * needs every team that the silence covers, because the edit would end it for the other teams. */
+/* Returns why a user who is authorized for these teams and sites may not edit the silence, or "".
+ * The user needs every team that the silence covers, because the edit would end it for the other
+ * teams. The holders of a site grant may also edit each other's silences. */
 struct str global_silence_edit_error(const struct global *g, const struct silence *s,
-                                     const bool *authorized, struct arena *a);
+                                     struct str_list sites, const bool *authorized,
+                                     struct arena *a);
 
 /* Parses and validates the silence in a POST body, and checks that the logged-in user may create it
  * and that it can match some alert. On success, *ret has compiled matchers and the user as its

@@ -1,5 +1,6 @@
 #include "global/core/config/permissions.h"
 
+#include "common/base/arrays.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/typo.h"
 #include "common/base/vec.h"
@@ -13,6 +14,8 @@ static int cmp_login(const void *pa, const void *pb)
     const struct team_login *a = pa, *b = pb;
     int c = str_cmp(a->login, b->login);
 
+    if (c == 0)
+        c = str_cmp(a->site, b->site);
     if (c != 0 || a->team == b->team)
         return c != 0 ? c : (int)a->role - (int)b->role;
     return a->team->index < b->team->index ? -1 : 1;
@@ -78,27 +81,37 @@ static void group_tag(struct str group, char ret[GROUP_TAG_N + 1])
 
 /* A member or a grant may name a user by any of the user's logins. */
 static void add_person(struct entries *e, const struct global_config *c, struct str login,
-                       const struct team *t, enum role role)
+                       const struct team *t, enum role role, struct str site)
 {
     struct str name = login_owner(c, login, c->arena);
 
     if (name.n > 0 || c->access == NULL)
-        *VEC_PUSH(e) = (struct team_login){name.n > 0 ? name : login, t, role};
+        *VEC_PUSH(e) = (struct team_login){name.n > 0 ? name : login, t, role, .site = site};
 }
 
 static void add_grant(struct entries *logins, struct entries *groups, const struct global_config *c,
-                      const struct grant *g)
+                      const struct grant *g, struct str site)
 {
     const struct team *t = global_config_find_team(c, g->team);
     char tag[GROUP_TAG_N + 1];
 
     for (size_t i = 0; t != NULL && i < g->users.n; i++)
-        add_person(logins, c, g->users.v[i], t, g->role);
+        add_person(logins, c, g->users.v[i], t, g->role, site);
     for (size_t i = 0; t != NULL && i < g->groups.n; i++) {
         group_tag(g->groups.v[i], tag);
-        *VEC_PUSH(groups) =
-            (struct team_login){arena_str(c->arena, str_from(tag)), t, g->role, g->groups.v[i]};
+        *VEC_PUSH(groups) = (struct team_login){arena_str(c->arena, str_from(tag)), t, g->role,
+                                                g->groups.v[i], site};
     }
+}
+
+static void add_site_grant(struct entries *logins, struct entries *groups,
+                           const struct global_config *c, const struct grant *g)
+{
+    const struct grant viewer = {
+        .role = ROLE_VIEWER, .team = c->root->name, .users = g->users, .groups = g->groups};
+
+    VEC_EACH (&g->sites, const struct str, site)
+        add_grant(logins, groups, c, &viewer, *site);
 }
 
 static void add_token(struct entries *logins, const struct global_config *c,
@@ -120,10 +133,16 @@ void permissions_index(struct global_config *c, struct error_list *warnings)
     for (const struct team *t = c->teams; t < c->teams + c->teams_n; t++) {
         for (size_t k = 0; k < t->members.n; k++)
             add_person(&logins, c, t->members.v[k], t,
-                       c->access != NULL ? ROLE_RESPONDER : ROLE_ADMIN);
+                       c->access != NULL ? ROLE_RESPONDER : ROLE_ADMIN, STR_EMPTY);
     }
-    for (size_t i = 0; c->access != NULL && i < c->access->grants_n; i++)
-        add_grant(&logins, &groups, c, &c->access->grants[i]);
+    for (size_t i = 0; c->access != NULL && i < c->access->grants_n; i++) {
+        const struct grant *g = &c->access->grants[i];
+
+        if (g->sites.n > 0)
+            add_site_grant(&logins, &groups, c, g);
+        else
+            add_grant(&logins, &groups, c, g, STR_EMPTY);
+    }
     for (size_t i = 0; c->access != NULL && i < c->access->tokens.n; i++)
         add_token(&logins, c, &c->access->tokens.v[i]);
     c->logins = finish_index(&logins, c->arena, &c->logins_n);
@@ -183,9 +202,12 @@ void permissions_check_names(const struct global_config *c, struct error_list *w
 
 static void add_entries(struct buf *b, const struct team_login *v, size_t n)
 {
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].site.n > 0)
+            buf_add_fmt(b, "at " STR_FMT ": ", STR_ARG(v[i].site));
         buf_add_fmt(b, STR_FMT " " STR_FMT " %d\n", STR_ARG(v[i].login), STR_ARG(v[i].team->name),
                     v[i].role);
+    }
 }
 
 /* Adds nothing for the configurations of earlier releases, whose nodes compute the same hash. */
@@ -273,6 +295,33 @@ enum role subject_role(const struct global_config *c, struct subject s, const st
         }
     }
     return best;
+}
+
+struct str_list subject_sites(const struct global_config *c, struct subject s, struct arena *a)
+{
+    struct {
+        struct str *v;
+        size_t n, cap;
+    } sites = {0};
+    size_t groups = groups_of(c, s);
+
+    for (size_t index = 0; index <= groups; index++) {
+        struct range r = entries_at(c, s, index);
+
+        for (size_t i = 0; i < r.n; i++) {
+            if (r.v[i].site.n > 0)
+                *ARENA_PUSH(a, &sites) = r.v[i].site;
+        }
+    }
+    return (struct str_list){.v = sites.v, .n = sites.n};
+}
+
+bool subject_has_site(const struct global_config *c, struct subject s, struct str site)
+{
+    struct arena *a CLEARED_ARENA = arena_new(512);
+    struct str_list sites = subject_sites(c, s, a);
+
+    return str_is_among(site, sites.v, sites.n);
 }
 
 bool login_is_authorized(const struct global_config *c, struct subject s, const struct team *t)

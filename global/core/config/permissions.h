@@ -19,6 +19,7 @@ struct team_login {
     const struct team *team;
     enum role role;
     struct str group; /* In `group_roles`, the name of the group. */
+    struct str site;  /* Set by a grant for a site, whose entry makes its holder only a viewer. */
 };
 
 /* Someone whose roles are looked up. */
@@ -45,6 +46,9 @@ struct str granted_group_tag(const struct global_config *c, struct str group);
 
 /* Returns the subject's highest role for the team, or for any team if `t` is NULL. */
 enum role subject_role(const struct global_config *c, struct subject s, const struct team *t);
+/* Returns the sites at which the subject may silence the alerts of any team. */
+struct str_list subject_sites(const struct global_config *c, struct subject s, struct arena *a);
+bool subject_has_site(const struct global_config *c, struct subject s, struct str site);
 /* Returns whether the subject is at least a responder for the team. */
 bool login_is_authorized(const struct global_config *c, struct subject s, const struct team *t);
 /* Returns an array, allocated in the arena and indexed by team, that marks the teams for which

@@ -35,7 +35,8 @@ bool incident_alerts_suppressed(const struct global *g, const struct incident *i
     const struct report *report;
 
     if (i->system != NULL)
-        return global_silences_mute(g, i->system->labels, incident_assigned_team(g, i));
+        return global_silences_mute(g, i->system->labels, ALERT_FROM_GLOBAL,
+                                    incident_assigned_team(g, i));
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         if (!report_suppressed(report))
             return false;

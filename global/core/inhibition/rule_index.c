@@ -288,7 +288,8 @@ static bool is_assumed_silenced(const struct global *g, const struct rule_index 
                                 const struct index_entry *e, struct labels l)
 {
     return ix->assumed != NULL && matchers_match(&ix->assumed->sets[0], l) &&
-           silence_covers_team(ix->config, ix->assumed, incident_team_for(g, e->incident, l));
+           silence_covers(ix->config, ix->assumed, incident_team_for(g, e->incident, l),
+                          e->incident->system != NULL ? ALERT_FROM_GLOBAL : ALERT_FROM_EDGE);
 }
 
 void rule_index_update(const struct global *g, struct rule_index *ix, struct index_entry *e,

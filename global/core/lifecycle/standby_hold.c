@@ -28,7 +28,8 @@ static int64_t silenced_until_wall_ms(const struct global *g, const struct incid
         /* M9: the edge suppresses the alert itself. */
         if (report->edge_suppressed && !report->ignores_copy && !report->silenced)
             continue;
-        for (size_t n = global_silences_match(g, report->s.labels, i->team, a, &v); n-- > 0;)
+        for (size_t n = global_silences_match(g, report->s.labels, ALERT_FROM_EDGE, i->team, a, &v);
+             n-- > 0;)
             until_ms = max_i64(until_ms, v[n]->ends_wall_ms);
         all_ms = min_i64(all_ms, until_ms);
     }

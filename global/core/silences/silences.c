@@ -253,8 +253,9 @@ static void republish(struct global *g, const struct mirror_update *u, struct ou
 
 /* A silence applies only if it covers the team that owns the alert, or else the team to which its
  * incident was `assigned`. */
-size_t global_silences_match(const struct global *g, struct labels l, const struct team *assigned,
-                             struct arena *a, const struct silence *const **ret)
+size_t global_silences_match(const struct global *g, struct labels l, enum alert_origin origin,
+                             const struct team *assigned, struct arena *a,
+                             const struct silence *const **ret)
 {
     const struct silence *const *v = NULL;
     const struct silence **covered;
@@ -263,16 +264,17 @@ size_t global_silences_match(const struct global *g, struct labels l, const stru
 
     covered = ARENA_ARRAY(a, const struct silence *, n);
     for (size_t i = 0; i < n; i++) {
-        if (silence_covers_team(node_config(g), v[i],
-                                assigned != NULL ? assigned
-                                                 : team_recipient_or_owner(node_config(g), l)))
+        if (silence_covers(node_config(g), v[i],
+                           assigned != NULL ? assigned : team_recipient_or_owner(node_config(g), l),
+                           origin))
             covered[covered_n++] = v[i];
     }
     *ret = covered;
     return covered_n;
 }
 
-bool global_silences_mute(const struct global *g, struct labels l, const struct team *assigned)
+bool global_silences_mute(const struct global *g, struct labels l, enum alert_origin origin,
+                          const struct team *assigned)
 {
     const struct silence *const *v;
     struct arena *a CLEARED_ARENA = NULL;
@@ -280,7 +282,7 @@ bool global_silences_mute(const struct global *g, struct labels l, const struct 
     if (!silence_set_mutes(state_of(g)->set, l, node_now(g)))
         return false;
     a = arena_new(0);
-    return global_silences_match(g, l, assigned, a, &v) > 0;
+    return global_silences_match(g, l, origin, assigned, a, &v) > 0;
 }
 
 bool global_silences_apply(const struct global *g, struct report *report)
@@ -291,7 +293,8 @@ bool global_silences_apply(const struct global *g, struct report *report)
     bool is_copy =
         str_starts(cause, prefix) && silence_is_copy_id(str_sub(cause, prefix.n, cause.n));
 
-    report_set_silenced(report, global_silences_mute(g, report->s.labels, assigned));
+    report_set_silenced(report,
+                        global_silences_mute(g, report->s.labels, ALERT_FROM_EDGE, assigned));
     report->silenced_by_copy &= is_copy;
     report->ignores_copy = assigned != NULL && is_copy;
     return silenced != report->silenced || ignored != report->ignores_copy;

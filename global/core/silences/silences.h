@@ -23,13 +23,18 @@ struct report;
 struct team;
 struct mirror_kind;
 
+/* Alarms and manual incidents come from the global tier. */
+enum alert_origin { ALERT_FROM_EDGE, ALERT_FROM_GLOBAL };
+
 extern const struct mirror_kind silence_mirror_kind;
 
 /* Finds the active silences that match the labels and cover the team that owns them. Returns their
  * number, and allocates the array in the arena. */
-size_t global_silences_match(const struct global *g, struct labels l, const struct team *assigned,
-                             struct arena *a, const struct silence *const **ret);
-bool global_silences_mute(const struct global *g, struct labels l, const struct team *assigned);
+size_t global_silences_match(const struct global *g, struct labels l, enum alert_origin origin,
+                             const struct team *assigned, struct arena *a,
+                             const struct silence *const **ret);
+bool global_silences_mute(const struct global *g, struct labels l, enum alert_origin origin,
+                          const struct team *assigned);
 /* Updates which silences apply to the alert, and returns whether that has changed. */
 bool global_silences_apply(const struct global *g, struct report *report);
 

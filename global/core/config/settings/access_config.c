@@ -2,6 +2,7 @@
 
 #include "common/base/now.h"
 #include "common/core/access/local_logins.h"
+#include "common/core/model/cert_identity.h"
 #include "common/core/schema/http_config.h"
 
 #include <errno.h>
@@ -33,14 +34,31 @@ static int check_grant(void *config, struct arena *a UNUSED, struct err *err)
 
     if (g->users.n + g->groups.n == 0)
         return err_set(err, -EINVAL, "a grant needs \"users\" or \"groups\"");
+    if (g->sites.n == 0 && (g->role == ROLE_NONE || g->team.n == 0))
+        return err_set(err, -EINVAL, "a grant needs either \"role\" and \"team\", or \"sites\"");
+    if (g->sites.n > 0 && (g->role != ROLE_NONE || g->team.n > 0))
+        return err_set(err, -EINVAL,
+                       "\"sites\" cannot be combined with \"role\" or \"team\", because a role "
+                       "applies at all sites; use separate grants");
+    for (size_t i = 0; i < g->sites.n; i++) {
+        if (!identity_name_valid(g->sites.v[i]))
+            return err_set(err, -EINVAL,
+                           "invalid site name \"" STR_FMT
+                           "\"; use 1 to 63 lowercase letters, digits or hyphens",
+                           STR_ARG(str_sub(g->sites.v[i], 0, 70)));
+    }
     return 0;
 }
 
 #define KEYS_OF struct grant
 static const struct config_field grant_fields[] = {
-    KEY(role, CUSTOM, "Role to grant.", .required = true, ROLE_KEY_OPTIONS),
-    KEY(team, STR, "Team for which the role applies. It also applies to all teams below it.",
-        .required = true),
+    KEY(role, CUSTOM, "Role to grant. Required unless `sites` is set.", ROLE_KEY_OPTIONS),
+    KEY(team, STR,
+        "Team for which the role applies. It also applies to all teams below it. Required unless "
+        "`sites` is set."),
+    KEY(sites, STR_LIST,
+        "Sites at which the users and groups may silence the alerts of any team. Such a silence "
+        "needs a matcher such as `site=\"fra1\"`. Cannot be combined with `role` and `team`."),
     KEY(users, STR_LIST, "Users and accounts that get the role."),
     KEY(groups, STR_LIST,
         "Groups at the identity provider whose members get the role when they use single sign-on."),

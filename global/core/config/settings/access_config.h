@@ -11,6 +11,7 @@ struct http_config;
 struct grant {
     enum role role;
     struct str team;
+    struct str_list sites; /* If there are any, the grant has no role and no team. */
     struct str_list users, groups;
     int line;
 };

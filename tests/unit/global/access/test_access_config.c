@@ -183,6 +183,8 @@ static void each_error_is_reported(void **state UNUSED)
         {"{grants: [{role: root, team: db, users: [ann]}]}", "unknown role \"root\""},
         {"{grants: [{team: db, users: [ann]}]}", "role"},
         {"{grants: [{role: admin, users: [ann]}]}", "team"},
+        {"{grants: [{role: admin, team: db, sites: [fra1], users: [ann]}]}", "cannot be combined"},
+        {"{grants: [{sites: ['*'], users: [ann]}]}", "invalid site name"},
         {"{accounts: [ann]}", "already defined"},
         {"{accounts: [lead, lead]}", "already defined"},
         {"{accounts: ['']}", "invalid login"},

@@ -87,7 +87,7 @@ static bool mutes(struct world *w, const char *team)
     struct label v[] = {{STR("site"), STR("fra1")}, {STR("team"), str_from(team)}};
 
     return global_silences_mute(global_of_world(w), (struct labels){.v = v, .n = ARRAY_SIZE(v)},
-                                NULL);
+                                ALERT_FROM_EDGE, NULL);
 }
 
 static const struct mirror *last_mirror(struct world *w)
@@ -440,9 +440,40 @@ static void each_copy_counts_once_toward_the_limit(void **state)
     world_clear(&w);
 }
 
+static void a_site_grant_covers_only_alerts_from_edges(void **state UNUSED)
+{
+    const struct label site = {STR("site"), STR("fra1")};
+    struct world w;
+
+    world_init_config(
+        &w, "g1", PAT_IN_PLAT "access: {accounts: [pat], grants: [{sites: [fra1], users: [pat]}]}");
+    (void)create(&w, "pat", SITE, "");
+    assert_true(mutes(&w, "quiet"));
+    assert_true(str_contains(last_mirror(&w)->body, STR(COPIES_ALL)));
+    assert_false(global_silences_mute(global_of_world(&w), (struct labels){&site, 1},
+                                      ALERT_FROM_GLOBAL, NULL));
+    reload(&w, PAT_IN_PLAT "access: {accounts: [pat], grants: [{sites: [ams1], users: [pat]}]}");
+    assert_false(mutes(&w, "quiet"));
+    assert_true(mutes(&w, "plat"));
+    world_clear(&w);
+}
+
+static void a_later_site_grant_does_not_widen_a_silence(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", PAT_IN_PLAT "access: {accounts: [pat]}");
+    (void)create(&w, "pat", SITE, ",\"annotations\":{\"covered_teams_at_site\":\"(all)\"}");
+    reload(&w, PAT_IN_PLAT "access: {accounts: [pat], grants: [{sites: [fra1], users: [pat]}]}");
+    assert_false(mutes(&w, "quiet"));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_site_grant_covers_only_alerts_from_edges),
+        cmocka_unit_test(a_later_site_grant_does_not_widen_a_silence),
         cmocka_unit_test(configuration_changes_add_no_teams),
         cmocka_unit_test(a_silence_for_all_teams_shrinks_with_its_author),
         cmocka_unit_test(preview_response_and_list_report_the_same_teams),
