@@ -100,10 +100,10 @@ struct cli_commands {
 extern const struct cli_table cli_standby;
 extern const struct cli_table cli_alert, cli_silence, cli_check_config, cli_config, cli_cluster,
     cli_template, cli_receivers, cli_incidents, cli_incident_create, cli_incident_actions,
-    cli_incident_pages, cli_sites_and_teams, cli_pki, cli_heartbeats, cli_maintenance,
-    cli_schedules, cli_history, cli_explain, cli_export, cli_backup, cli_capacity, cli_init,
-    cli_hash_password, cli_receivers_listen, cli_digests, cli_test_page, cli_plan, cli_simulate,
-    cli_login, cli_token, cli_import, cli_report, cli_postmortem, cli_status;
+    cli_incident_pages, cli_sites_and_teams, cli_site_views, cli_pki, cli_heartbeats,
+    cli_maintenance, cli_schedules, cli_history, cli_explain, cli_export, cli_backup, cli_capacity,
+    cli_init, cli_hash_password, cli_receivers_listen, cli_digests, cli_test_page, cli_plan,
+    cli_simulate, cli_login, cli_token, cli_import, cli_report, cli_postmortem, cli_status;
 extern const struct cli_table cli_people, cli_profile;
 
 extern const struct cli_table cli_edits;
