@@ -68,7 +68,7 @@ const ROUTES = [
   { name: "silences", when: a => a.id === "new" || a.more === "edit", refreshes: false, render: (a, { run }) => silenceForm(a.asked, a.id === "new" ? "" : a.id, run) },
   { name: "silences", render: (a, { run }) => a.id ? silence(a.id, run) : silences(a.asked, run) },
 
-  { name: "sites", tier: "global", render: () => sites() },
+  { name: "sites", tier: "global", render: a => sites(a.id) },
 
   { name: "status", render: () => status() },
 

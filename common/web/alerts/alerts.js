@@ -10,6 +10,8 @@ import { displayName } from "../lib/names.js";
 import { ApiError, count, timeDistance, element, link, when } from "../lib/page.js";
 import { scrollPositions, isCurrent } from "../frame/places.js";
 import { prefetch, poll } from "../lib/polls.js";
+import { loadScope, nodeLink, scopeMenus, sharingNotice } from "../status/sharing.js";
+import { edge } from "../tier.js";
 import { age } from "../lib/times.js";
 import { badge, emptyState, heading, searchBox } from "../lib/ui.js";
 
@@ -17,14 +19,15 @@ import { badge, emptyState, heading, searchBox } from "../lib/ui.js";
  * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} SilenceRef A silence that mutes an alert.
  * @typedef {{fingerprint: string, labels: Record<string, string>, annotations: Record<string, string>, starts_at: string,
  *   generator_url?: string, silenced_by: SilenceRef[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
- *   suppressed?: string}} Alert
+ *   suppressed?: string, local?: {state: string, edge_url: string}}} Alert
  * @typedef {{labels: Record<string, string>, receiver?: string, muted_by?: string[], alerts: number, active: number, severity: string,
- *   shown: Alert[]}} Group
- * @typedef {{alerts: number, active: number, matching_groups: number, groups: Group[]}} List
+ *   shown: Alert[], local?: number, omitted?: number}} Group
+ * @typedef {{alerts: number, active: number, local?: number, matching_groups: number, groups: Group[]}} List
  * @typedef {(more: string[]) => string} Narrow
  */
 
 const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"]);
+const LABEL_MENUS = ["site", "severity"];
 const STATE_LABELS = { active: "Active", silenced: "Silenced", inhibited: "Inhibited", muted: "Muted" };
 /** @type {Map<string | undefined, import("../lib/ui.js").Tone>} */
 const SEVERITY_TONES = new Map([["critical", "critical"], ["page", "critical"], ["error", "critical"], ["warning", "warning"], ["info", "info"]]);
@@ -55,6 +58,11 @@ const expanded = new Set();
 export function query(address) {
   const params = new URLSearchParams({ groups: address.get("groups") || String(GROUPS) });
   for (const name of [...STATES, "receiver", "fingerprint", "alerts"]) if (address.get(name)) params.set(name, address.get(name) || "");
+  if (!edge) {
+    for (const name of ["team", "hosts_of"]) if (address.get(name)) params.set(name, address.get(name) || "");
+    params.set("local", String(address.get("kind") !== "paging"));
+    if (address.get("kind") === "local") params.set("forwarded", "false");
+  }
   if (address.get("group")) params.set("by", address.get("group") || "");
   for (const one of matchers.split(address.get("filter") || "")) params.append("filter", one);
   return params.toString();
@@ -143,6 +151,7 @@ function headlineElement(text) {
  * @returns {(Node | string)[]}
  */
 function suppressionReasons(a) {
+  if (a.local) return a.local.state === "active" ? [] : [nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, `${a.local.state} at its site`)];
   // On a global node, this is the reason that the alert's edge reported.
   const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */
@@ -186,7 +195,10 @@ function row(narrow, a, group) {
   const headline = headlineOf(group.labels.alertname || "", a);
   const why = suppressionReasons(a), exactly = matchers.filter(matchers.of(a.labels));
   const links = element("div", { class: "alert-links" }, age(a.starts_at), element("a", { href: `#/silences/new?${exactly}` }, "Silence"),
-    element("a", { class: "detail", href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
+    a.local ? element("span", { class: "detail" }, nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, "View at edge"))
+      : element("a", { class: "detail", href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
+  if (a.local) links.prepend(element("span", { class: "soft", title: "This alert is not forwarded, so it opens no incident." }, "Local"));
+  else if (!edge && !why.length) links.prepend(element("strong", { title: "This alert is forwarded, and belongs to an incident." }, "Pages"));
   if (runbook) links.append(link(runbook, "Runbook"));
   if (a.generator_url) links.append(element("span", { class: "detail" }, link(a.generator_url, "Source")));
   const body = element("div", {});
@@ -220,6 +232,7 @@ function groupMatchers(address, g) {
  */
 function moreAlertsLink(narrow, address, g, left) {
   if (left <= 0) return [];
+  if (left === g.omitted) return [element("p", { class: "soft" }, `${count(left, "more alert")} can be listed only at the sites' edges.`)];
   if (Number(address.get("alerts")) >= MAX_RESULTS) return [element("p", { class: "soft" }, `${count(left, "more alert")} not shown. Select a label to narrow the filter.`)];
   return [element("p", {}, element("a", { href: `${narrow(groupMatchers(address, g))}&alerts=${address.get("alerts") ? MAX_RESULTS : 100}` }, `Show more (${count(left, "alert")} hidden)`))];
 }
@@ -234,6 +247,8 @@ function moreAlertsLink(narrow, address, g, left) {
  */
 function silenceLink(address, more, text, kind) {
   const all = [...new Set([...matchers.split(address.get("filter") || ""), ...more])];
+  // Matchers cannot express these conditions, so the silence would cover more than the view shows.
+  if (["team", "kind", "hosts_of"].some(name => address.get(name))) return [];
   return all.length ? [element("a", { class: kind, href: `#/silences/new?${matchers.filter(all)}` }, text)] : [];
 }
 
@@ -318,16 +333,49 @@ function stateSwitches(address) {
     return element("a", { role: "switch", "aria-checked": String(on), href: urlWith(address, { [state]: on ? "false" : "" }) },
       icon(on ? "check" : "plus"), STATE_LABELS[state]);
   });
-  const conditions = ["receiver", "fingerprint"].filter(name => address.get(name)).map(name =>
-    element("a", { href: urlWith(address, { [name]: "" }), title: "Remove this condition" }, icon("cross"), element("span", {}, `${name}: ${address.get(name)}`)));
+  const conditions = ["receiver", "fingerprint", "hosts_of"].filter(name => address.get(name)).map(name =>
+    element("a", { href: urlWith(address, { [name]: "" }), title: "Remove this condition" }, icon("cross"), element("span", {}, `${name === "hosts_of" ? "hosts of incident" : name}: ${address.get(name)}`)));
   return element("div", { class: "alert-states", role: "group", "aria-label": "Alerts to show" }, ...switches, ...conditions);
 }
 
-/** @param {URLSearchParams} address */
-function noAlerts(address) {
-  return ["filter", "receiver", "fingerprint", ...STATES].some(name => address.get(name))
+/**
+ * Returns the choice of a menu. The site and the severity are matchers in the filter, so that a silence includes them.
+ * @param {URLSearchParams} address
+ * @param {string} name
+ */
+function chosen(address, name) {
+  if (!LABEL_MENUS.includes(name)) return address.get(name) || "";
+  return matchers.split(address.get("filter") || "").map(one => new RegExp(`^${name}="?([\\w-]+)"?$`).exec(one)?.[1]).find(value => value) || "";
+}
+
+/**
+ * @param {string} name
+ * @param {string} value
+ */
+function choose(name, value) {
+  const address = currentParams(), others = matchers.split(address.get("filter") || "").filter(one => !new RegExp(`^${name} *[=!]`).test(one));
+  const filter = [...others, ...(value ? matchers.of({ [name]: value }) : [])].join(", ");
+  location.hash = urlWith(address, LABEL_MENUS.includes(name) ? { filter: filter && `{${filter}}` } : { [name]: value });
+}
+
+/**
+ * Renders a global node's menus, and its notice about missing data.
+ * @param {URLSearchParams} address
+ */
+async function scopeParts(address) {
+  const scope = await loadScope(), site = chosen(address, "site");
+  return [scopeMenus(scope, name => chosen(address, name), choose, [["kind", [["", "All alerts"], ["paging", "Only paging"], ["local", "Only local"]]]]),
+    sharingNotice(address.get("kind") === "paging" ? [] : scope.sites.filter(s => !site || s.site === site), "alerts")];
+}
+
+/**
+ * @param {URLSearchParams} address
+ * @param {boolean} incomplete True if the data of some sites is missing.
+ */
+function noAlerts(address, incomplete) {
+  return ["filter", "receiver", "fingerprint", "team", "kind", "hosts_of", ...STATES].some(name => address.get(name))
     ? emptyState("search", "No alerts match the filter.", element("a", { href: "#/alerts" }, "Clear filter"))
-    : emptyState("done", "Nothing is firing", "Alerts appear here as soon as this node receives them.");
+    : emptyState(incomplete ? "info" : "done", incomplete ? "No alerts are known" : "Nothing is firing", "Alerts appear here as soon as this node receives them.");
 }
 
 /**
@@ -382,9 +430,9 @@ function trimOffscreen() {
 export async function alerts(address) {
   const params = address.toString(), isShown = !!document.getElementById("alerts"), answer = poll(path(address), isShown);
   const other = !isShown || params !== last.address, restore = other ? trimOffscreen() : undefined, early = other ? filterForm(address) : undefined;
-  /** @type {List | ApiError} */
-  const response = await answer.catch(e => {
-    if (e instanceof ApiError && e.status === 400) return e;
+  const listed = answer.catch(e => e instanceof ApiError && e.status === 400 ? e : Promise.reject(e));
+  /** @type {[List | ApiError, HTMLElement[]]} */
+  const [response, scope] = await Promise.all([listed, edge ? [] : scopeParts(address)]).catch(e => {
     restore?.();
     throw e;
   });
@@ -392,10 +440,10 @@ export async function alerts(address) {
   // Show the form so that the user can correct the filter.
   if (response instanceof ApiError) {
     document.title = "Alerts";
-    return [heading("Alerts"), form, element("p", { class: "wrong", role: "alert" }, response.message)];
+    return [heading("Alerts"), form, ...scope, element("p", { class: "wrong", role: "alert" }, response.message)];
   }
   const same = reuseIfUnchanged(response, params);
-  if (same) return same;
+  if (same && (edge || response.alerts)) return same.map(old => scope.find(next => old instanceof Element && next.id === old.id) || old);
   const all = scrollPositions.get(location.hash) || (document.getElementById("alerts") && isCurrent()), made = all ? response.groups.length : visibleGroupCount(response.groups);
   Object.assign(last, { response, address: params, made: visibleGroupCount(response.groups) });
   const narrow = narrower(address), left = response.matching_groups - response.groups.length;
@@ -406,12 +454,13 @@ export async function alerts(address) {
   const list = element("ul", { class: "plain", id: "alerts" }, ...response.groups.slice(0, made).map(make));
   renderRemaining(list, response, make, made);
   document.title = `${response.active ? `● ${response.active} ` : ""}Alerts`;
-  const sum = response.alerts ? `${count(response.alerts, "alert")}, ${response.active} active.` : "No alerts.";
+  const sum = response.alerts ? `${count(response.alerts, "alert")}, ${response.active} active.${response.local ? ` ${response.local} local, not paging.` : ""}` : "No alerts.";
   return [
     heading("Alerts", { about: [sum], news: sum, actions: response.alerts ? silenceLink(address, [], "Silence all", "button") : [] }),
     form,
     stateSwitches(address),
-    ...(response.alerts ? [] : [noAlerts(address)]),
+    ...scope,
+    ...(response.alerts ? [] : [noAlerts(address, !!scope[1]?.textContent)]),
     list,
     element("p", { class: "list-end" }, ...(left > 0 ? [more] : [])),
   ];

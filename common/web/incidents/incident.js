@@ -8,9 +8,10 @@ import { displayName } from "../lib/names.js";
 import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element, link } from "../lib/page.js";
 import { limitedPager } from "../lib/paging_text.js";
+import { topAlerts } from "../status/sharing.js";
 import { edge } from "../tier.js";
 import { timeDistance, when } from "../lib/times.js";
-import { badge, heading, panel, person, severityBadge, stateBadge } from "../lib/ui.js";
+import { badge, heading, panel, person, refreshView, severityBadge, stateBadge } from "../lib/ui.js";
 
 export { forgetOutcome, outcome } from "./incident_actions.js";
 
@@ -201,6 +202,30 @@ function nameStandbyUser(e) {
   if (user) e.who = `${user}/${e.who}`;
 }
 
+const RELATED_MAX_AGE_MS = 9000;
+/** @type {{id: string, at: number, list?: HTMLElement | undefined}} */
+let related = { id: "", at: 0 };
+
+/**
+ * Returns the panel with the local alerts for the incident's hosts. They are loaded in the background, because a response must not
+ * wait for them.
+ * @param {Incident} i
+ */
+function hostAlerts(i) {
+  if (edge || i.by_link || i.state === "resolved" || !i.affected_sites.length) return [];
+  if (related.id !== i.id) related = { id: i.id, at: -Infinity };
+  const mine = related;
+  if (performance.now() - mine.at > RELATED_MAX_AGE_MS) {
+    mine.at = performance.now();
+    topAlerts({ hosts_of: i.id, forwarded: "false" }, { hosts_of: i.id, kind: "local" }).then(list => {
+      const isNew = list && !mine.list;
+      mine.list = list;
+      if (isNew) refreshView();
+    }, () => {});
+  }
+  return mine.list ? [panel("Local alerts on the same hosts", [mine.list.cloneNode(true)])] : [];
+}
+
 /**
  * Loads an incident and renders its view.
  * @param {string} id
@@ -220,7 +245,8 @@ export async function incident(id, runAction) {
     ...(failed.length ? [element("div", { class: "banner critical", id: "failed-pages" }, icon("warning"), element("strong", {}, "Failed pages"), ...failed)] : []),
     element("div", { class: "incident-columns", id: "columns" },
       element("div", {}, ...inhibitionPanel("Inhibited by", i.inhibited_by),
-        ...members(i.members.filter(m => !m.duplicate), i.alerts_left_out ?? i.members_left_out), ...inhibitionPanel("Inhibits", i.inhibits, i.inhibits_left_out)),
+        ...members(i.members.filter(m => !m.duplicate), i.alerts_left_out ?? i.members_left_out), ...inhibitionPanel("Inhibits", i.inhibits, i.inhibits_left_out),
+        ...hostAlerts(i)),
       element("div", { class: "incident-side" }, panel("Escalation path", [escalationPath(i)])),
       element("div", {}, ...(i.timeline?.length ? [panel("Timeline", [timeline(i.timeline, i.timeline_left_out)], ...history)] : [])))];
 }

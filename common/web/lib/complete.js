@@ -30,7 +30,7 @@ function lastMatcherStart(text) {
 async function completions(text, values) {
   const from = lastMatcherStart(text), head = text.slice(0, from) + (from ? " " : ""), typed = text.slice(from).trim();
   const value = values ? VALUE.exec(typed) : null, name = value ? matchers.parse(`${value[1]}=""`).name : "";
-  const params = new URLSearchParams({ name, like: value ? value[3] || "" : typed });
+  const params = new URLSearchParams({ name, local: "true", like: value ? value[3] || "" : typed });
   if (values) for (const one of matchers.split(text.slice(0, from))) params.append("filter", one);
   /** @type {{names?: {text: string, alerts: number}[], values?: {text: string, alerts: number}[]}} */
   const found = await callApi(`api/tocsin/v1/labels?${params}`);

@@ -1,11 +1,13 @@
 /* Loads and saves silences. */
+import { parse, split, write } from "../lib/matchers.js";
 import { nodeInfo } from "../lib/node_info.js";
 import { ApiError, callApi } from "../lib/page.js";
 import { edge } from "../tier.js";
 
 /**
  * @typedef {{id: string, matchers: import("../lib/matchers.js").Matcher[], startsAt: string, endsAt: string, createdBy: string, comment: string,
- *   status: {state: string}, annotations?: Record<string, string>, teams?: string[] | undefined, denied?: Record<string, string>}} Silence
+ *   status: {state: string}, annotations?: Record<string, string>, teams?: string[] | undefined, denied?: Record<string, string>,
+ *   local?: {site: string, url: string, matchers: string[]}}} Silence
  */
 
 let lastWarning = { id: "", text: "" }; // The node's warning about the most recently saved silence.
@@ -30,6 +32,24 @@ export async function withDetails(some) {
   const byId = new Map(details.silences.map(s => [s.id, s]));
   // Recreating an expired silence does not edit it, so only the user's role matters.
   return some.map(s => ({ ...s, teams: byId.get(s.id)?.teams, denied: { ...(s.status.state === "expired" ? {} : byId.get(s.id)?.denied), ...denied } }));
+}
+
+/**
+ * Adds the sites' local silences to the global ones, and applies the view's site, team and severity to both.
+ * @param {Silence[]} global
+ * @param {URLSearchParams} address
+ * @returns {Promise<{all: Silence[], omitted: number}>}
+ */
+export async function withLocal(global, address) {
+  const scope = [...address].filter(([name]) => ["site", "team", "severity"].includes(name)), wanted = split(address.get("filter") || "").map(one => write(parse(one)));
+  /** @type {{silences: {id: string}[], local_omitted?: number,
+   *   local_silences?: Record<"id" | "site" | "state" | "matchers" | "created_by" | "comment" | "starts_at" | "ends_at" | "edge_url", string>[]}} */
+  const found = await callApi(`api/v1/silences?${new URLSearchParams([["local", "true"], ...scope])}`);
+  const passing = new Set(found.silences.map(s => s.id));
+  const local = (found.local_silences || []).map(s => ({ id: s.id, matchers: [], startsAt: s.starts_at, endsAt: s.ends_at, createdBy: s.created_by,
+    comment: s.comment, status: { state: s.state }, local: { site: s.site, url: s.edge_url, matchers: split(s.matchers) } }));
+  return { omitted: found.local_omitted || 0, all: [...global.filter(s => !scope.length || s.status.state === "expired" || passing.has(s.id)),
+    ...local.filter(s => wanted.every(one => s.local.matchers.includes(one))).sort((a, b) => a.endsAt.localeCompare(b.endsAt))] };
 }
 
 /**

@@ -6,7 +6,7 @@ import { nodeInfo } from "../lib/node_info.js";
 import { callApi, element, when } from "../lib/page.js";
 import { fetchSilence, save } from "./silence_api.js";
 import { incidentDraft } from "./silence_incident.js";
-import { alertList, describeEffect, matchingAlerts } from "./silence_preview.js";
+import { alertList, describeEffect, edgeFormLinks, matchingAlerts } from "./silence_preview.js";
 import { edge } from "../tier.js";
 import { banner, button, field, heading, panel, sentence } from "../lib/ui.js";
 
@@ -66,20 +66,22 @@ function matcherEditor(lines, id, allowed, annotations) {
   const read = () => matchers.split(area.value.replace(/\n+/g, ","));
   const update = async () => {
     const requested = area.value, wanted = read();
-    let found, text = "Enter at least one matcher, for example alertname=\"DiskFull\".", tone = "neutral";
+    /** @type {(Node | string)[]} */
+    let text = ["Enter at least one matcher, for example alertname=\"DiskFull\"."];
+    let found, tone = "neutral";
     try {
       if (wanted.length) {
         found = await matchingAlerts(wanted);
-        text = allowed ? await describeEffect(wanted, id, found, annotations) : "";
+        text = allowed ? await describeEffect(wanted, id, found, annotations) : await edgeFormLinks(wanted);
         tone = found.alerts ? "info" : "neutral";
       }
     } catch (e) {
-      text = sentence(e instanceof Error ? e.message : String(e));
+      text = [sentence(e instanceof Error ? e.message : String(e)), ...(found?.local ? await edgeFormLinks(wanted) : [])];
       tone = "critical";
     }
     if (requested !== area.value) return;
     effect.className = tone;
-    effect.textContent = text;
+    effect.replaceChildren(...text);
     preview.lastChild?.replaceWith(alertList(wanted, found));
   };
   let timer = 0;

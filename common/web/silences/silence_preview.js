@@ -2,6 +2,7 @@
 import { now } from "../lib/clock.js";
 import * as matchers from "../lib/matchers.js";
 import { callApi, count, element } from "../lib/page.js";
+import { nodeLink } from "../status/sharing.js";
 import { edge } from "../tier.js";
 
 /** @typedef {import("../alerts/alerts.js").List} List */
@@ -29,25 +30,46 @@ function previewSentence(n, names) {
 }
 
 /**
+ * Links to the silence form at the sites that have matching local alerts.
+ * @param {string[]} wanted
+ * @returns {Promise<(Node | string)[]>}
+ */
+export async function edgeFormLinks(wanted) {
+  const query = new URLSearchParams([["local", "true"], ["forwarded", "false"], ["by", "site"], ["groups", String(MAX_NAMED)], ["alerts", "1"], ...wanted.map(one => ["filter", one])]);
+  /** @type {List | undefined} */
+  const found = edge ? undefined : await callApi(`api/tocsin/v1/alerts?${query}`).catch(() => undefined);
+  if (!found?.groups.length) return [];
+  // The global tier adds the site label, so the alerts lack it at their edge.
+  const form = `silences/new?${matchers.filter(wanted.filter(one => matchers.parse(one).name !== "site"))}`;
+  return [" To silence local alerts at their site, use the form of its edge: ",
+    ...found.groups.flatMap((g, n) => [n ? ", " : "", nodeLink(g.shown[0]?.local?.edge_url, form, g.labels.site || "")]), "."];
+}
+
+/**
  * Asks a global node which alerts a silence would mute. The node has to compute this, because a global silence covers
  * only some teams.
  * @param {string[]} wanted
  * @param {string} id ID of the silence being edited, or "".
  * @param {Record<string, string>} [annotations]
- * @returns {Promise<string>}
+ * @returns {Promise<(Node | string)[]>}
  */
 async function globalPreview(wanted, id, annotations) {
-  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[]}} */
+  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[], at_edges: boolean,
+   *   local?: {alerts: number, of_other_teams: number, incomplete: boolean}}} */
   const found = await callApi("api/v1/silences/preview", { ...(id ? { id } : {}), matchers: wanted.map(matchers.parse), createdBy: "", comment: "",
     annotations, startsAt: new Date(now()).toISOString(), endsAt: new Date(now() + 3600e3).toISOString() });
-  const titles = [...new Set(found.incidents.map(i => i.title))], others = found.of_other_teams;
+  const titles = [...new Set(found.incidents.map(i => i.title))], { local } = found, others = found.of_other_teams + (local?.of_other_teams || 0);
   const names = titles.slice(0, MAX_NAMED).join(", ") + (titles.length > MAX_NAMED ? " …" : "");
-  return [
-    !found.alerts && names ? `This silence affects the following incidents: ${names}.` : previewSentence(found.alerts, names),
+  const text = [
+    !found.alerts && names ? `This silence affects the following incidents: ${names}.`
+      : !found.alerts && local ? "This silence does not affect any alerts that page." : previewSentence(found.alerts, names),
+    ...(!local ? [] : found.at_edges ? [`It silences ${local.incomplete ? "at least " : ""}${count(local.alerts, "local alert")}.`]
+      : ["It does not silence local alerts, because it is too complex for the edges."]),
     ...(found.teams ? [scope(found.teams)] : []),
     ...(others ? [others === 1 ? "1 matching alert belongs to another team and is not silenced."
       : `${others} matching alerts belong to other teams and are not silenced.`] : []),
   ].join(" ");
+  return [text, ...(local && (local.of_other_teams || !found.at_edges) ? await edgeFormLinks(wanted) : [])];
 }
 
 /**
@@ -57,7 +79,7 @@ async function globalPreview(wanted, id, annotations) {
  */
 export async function matchingAlerts(wanted) {
   const filter = wanted.map(one => ["filter", matchers.write(matchers.parse(one))]);
-  return callApi(`api/tocsin/v1/alerts?${new URLSearchParams([["by", "alertname"], ["groups", String(MAX_LISTED)], ["alerts", "0"], ...filter])}`);
+  return callApi(`api/tocsin/v1/alerts?${new URLSearchParams([["by", "alertname"], ["groups", String(MAX_LISTED)], ["alerts", "0"], ["local", "true"], ...filter])}`);
 }
 
 /**
@@ -66,12 +88,12 @@ export async function matchingAlerts(wanted) {
  * @param {string} id ID of the silence being edited, or "".
  * @param {List} found The result of matchingAlerts.
  * @param {Record<string, string>} [annotations]
- * @returns {Promise<string>}
+ * @returns {Promise<(Node | string)[]>}
  */
 export async function describeEffect(wanted, id, found, annotations) {
   if (!edge) return globalPreview(wanted, id, annotations);
   const names = found.groups.slice(0, MAX_NAMED).map(g => g.labels.alertname || "(no name)").join(", ");
-  return previewSentence(found.alerts, names + (found.matching_groups > MAX_NAMED ? " …" : ""));
+  return [previewSentence(found.alerts, names + (found.matching_groups > MAX_NAMED ? " …" : ""))];
 }
 
 /**

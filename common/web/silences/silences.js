@@ -5,8 +5,10 @@ import { displayName } from "../lib/names.js";
 import { nodeInfo } from "../lib/node_info.js";
 import { callApi, count, element } from "../lib/page.js";
 import { matchesSearch } from "../lib/search_text.js";
-import { fetchSilence, save, warningFor, withDetails } from "./silence_api.js";
+import { fetchSilence, save, warningFor, withDetails, withLocal } from "./silence_api.js";
 import { alertList, matchingAlerts, scope } from "./silence_preview.js";
+import { addressOf } from "../lib/snapshot.js";
+import { loadScope, nodeLink, scopeMenus, sharingNotice } from "../status/sharing.js";
 import { edge } from "../tier.js";
 import { timeDistance, when } from "../lib/times.js";
 import { badge, banner, button, emptyState, facts, heading, padded, panel, person, searchBox, sentence, table, tabs } from "../lib/ui.js";
@@ -30,8 +32,13 @@ function silenceBadge(s) {
 }
 
 /** @param {Silence} s */
+function matcherTexts(s) {
+  return s.local?.matchers || s.matchers.map(matchers.write);
+}
+
+/** @param {Silence} s */
 function chips(s) {
-  return s.matchers.flatMap(m => [element("span", { class: "chip" }, matchers.write(m)), " "]);
+  return matcherTexts(s).flatMap(text => [element("span", { class: "chip" }, text), " "]);
 }
 
 /**
@@ -60,6 +67,7 @@ function formLink(text, attributes, denied, ...picture) {
  * @returns {HTMLElement[]}
  */
 function actions(s, act) {
+  if (s.local) return [element("span", {}, nodeLink(s.local.url, `silences/${matchers.encode(s.id)}`, `Manage at ${s.local.site}`))];
   const denied = s.denied?.["silence.save"], edit = formLink(isExpired(s) ? "Recreate" : "Edit", { href: `#/silences/${s.id}/edit` }, denied);
   if (isExpired(s)) return [edit];
   const extend = () => save(s, { endsAt: new Date(Date.parse(s.endsAt) + 3600e3).toISOString() });
@@ -84,7 +92,9 @@ function warning(s) {
 function silenceTable(shown, act) {
   return element("div", { class: "silences" }, table("Silences", [
     { name: "Matchers and comment", kind: "primary", cell: s => [
-      element("a", { class: "name", href: `#/silences/${s.id}` }, ...chips(s)), element("div", { class: "text" }, s.comment),
+      s.local ? element("div", {}, badge(`Local to ${s.local.site}`, "neutral", "server"), " ", ...chips(s))
+        : element("a", { class: "name", href: `#/silences/${s.id}` }, ...chips(s)),
+      element("div", { class: "text" }, s.comment),
       ...(s.teams && !isExpired(s) ? [element("div", { class: "text soft" }, scope(s.teams))] : []), ...warning(s)] },
     { name: "State", kind: "bare", cell: silenceBadge },
     { name: "Creator", kind: "bare", cell: s => s.createdBy ? person(s.createdBy) : "" },
@@ -92,7 +102,7 @@ function silenceTable(shown, act) {
       element("small", {}, isExpired(s) ? "" : "until ", when(s.endsAt)),
       ...(s.annotations?.repeat_every ? [element("small", {}, `repeats every ${s.annotations.repeat_every}`)] : [])] },
     { name: element("span", { class: "unseen" }, "Actions"), kind: "wide", cell: s => element("div", { class: "acts" }, ...actions(s, act)) },
-  ], shown, s => ({ "data-key": s.id })));
+  ], shown, s => ({ "data-key": s.id + (s.local?.site || "") })));
 }
 
 /**
@@ -102,7 +112,7 @@ function silenceTable(shown, act) {
  * @returns {boolean}
  */
 function hasWords(s, words) {
-  const text = [...s.matchers.map(matchers.write), s.comment, s.createdBy, displayName(s.createdBy), s.id].join("\n");
+  const text = [...matcherTexts(s), s.local?.site, s.comment, s.createdBy, displayName(s.createdBy), s.id].join("\n");
   return matchesSearch(text, words);
 }
 
@@ -130,7 +140,7 @@ function search(address) {
  * @returns {HTMLElement}
  */
 function noSilences(address) {
-  if (address.get("q") || address.get("filter")) return emptyState("search", "No silences match your search.", element("a", { href: "#/silences" }, "Clear search"));
+  if (["q", "filter", "site", "team", "severity"].some(name => address.get(name))) return emptyState("search", "No silences match your search.", element("a", { href: "#/silences" }, "Clear search"));
   return address.get("expired") ? emptyState("history", "There are no expired silences.", "Expired silences are deleted after the retention period.")
     : emptyState("muted", `There are no active or pending silences${edge ? "" : " at the global tier"}.`, "A silence stops the notifications for matching alerts for a limited time.");
 }
@@ -142,7 +152,12 @@ function noSilences(address) {
  */
 export async function silences(address, act) {
   const requested = new URLSearchParams(matchers.split(address.get("filter") || "").map(one => ["filter", one]));
-  const all = await withDetails(await callApi(`api/v2/silences?${requested}`)), { denied } = await nodeInfo();
+  const [own, { denied }, choices] = await Promise.all([callApi(`api/v2/silences?${requested}`).then(withDetails), nodeInfo(), edge ? undefined : loadScope()]);
+  const { all, omitted } = edge ? { all: own, omitted: 0 } : await withLocal(own, address), site = address.get("site");
+  /** @type {(name: string, value: string) => void} */
+  const choose = (name, value) => {
+    location.hash = addressOf("silences", { ...Object.fromEntries(address), [name]: value });
+  };
   const words = address.get("q")?.trim() || "", found = words ? all.filter(s => hasWords(s, words)) : all;
   const open = found.filter(s => !isExpired(s)), expired = found.filter(isExpired), showsExpired = !!address.get("expired");
   const shown = showsExpired ? expired : open, others = [...address].filter(([name]) => name !== "expired");
@@ -152,11 +167,11 @@ export async function silences(address, act) {
       actions: [formLink("New silence", { class: "button first", href: "#/silences/new", "aria-keyshortcuts": "n", title: "Shortcut: n" }, denied["silence.save"], icon("plus"))] }),
     tabs([{ text: "Active and pending", href: `#/silences?${new URLSearchParams(others)}`, current: !showsExpired, count: open.length },
       { text: "Expired", href: `#/silences?${new URLSearchParams([...others, ["expired", "true"]])}`, current: showsExpired, count: expired.length }]),
-    ...(edge ? [] : [element("p", { id: "edge-silences", class: "soft" }, "Silences that were created at an edge are not listed here. To find them, open that edge. The ",
-      element("a", { href: "#/status" }, "Status"), " view reports those that mute many alerts.")]),
     ...(all.length > 1 || words ? [search(address)] : []),
+    ...(choices && !showsExpired ? [scopeMenus(choices, name => address.get(name) || "", choose), sharingNotice(choices.sites.filter(s => !site || s.site === site), "silences")] : []),
     shown.length ? silenceTable(shown.slice(0, MAX_SHOWN), act) : noSilences(address),
-    element("p", { class: "list-end" }, shown.length > MAX_SHOWN ? `${count(shown.length - MAX_SHOWN, "more silence")} not shown. Search to narrow the list.` : ""),
+    element("p", { class: "list-end" }, shown.length > MAX_SHOWN ? `${count(shown.length - MAX_SHOWN, "more silence")} not shown. Search to narrow the list.` : "",
+      omitted && !showsExpired ? ` ${count(omitted, "more local silence")} could not be listed or searched. Select a site, or open its edge.` : ""),
   ];
 }
 

@@ -1,18 +1,24 @@
-/* The sites, with their health, edges, paging duty and open incidents. */
-import { now } from "../lib/clock.js";
+/* The sites, with their health, incidents, alerts, silences and edges. A few sites get a card each, and many sites get a table. */
 import { loadOpenCounts, openCountLinks } from "../incidents/open_counts.js";
-import { callApi, count, element, link } from "../lib/page.js";
+import * as matchers from "../lib/matchers.js";
+import { ApiError, callApi, count, element } from "../lib/page.js";
 import { scope } from "../silences/silence_preview.js";
+import { SEVERITIES, elapsed, nodeLink, sharingState, topAlerts } from "./sharing.js";
 import { timeDistance, when } from "../lib/times.js";
-import { badge, button, dialog, emptyState, facts, field, heading, padded, panel } from "../lib/ui.js";
+import { badge, button, dialog, emptyState, facts, field, heading, padded, panel, personLink, table } from "../lib/ui.js";
 
 /**
- * @typedef {{node: string, group: string, live: boolean, reachable?: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number}} Edge
+ * @typedef {{node: string, group: string, live: boolean, reachable?: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number,
+ *   url?: string}} Edge
  * @typedef {{site: string, state: string, reachable?: boolean, duty_holder: string, unreachable_since?: string,
- *   last_standby_page_at?: string, streams: Edge[]}} Site
+ *   last_standby_page_at?: string, streams: Edge[], alerts?: Record<string, number>, local?: import("./sharing.js").Sharing,
+ *   roster?: {user: string, schedule?: string}[]}} Site
  * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[]}} SiteList
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Maintenance
+ * @typedef {{list: SiteList, silences: Maintenance[], counts: import("../incidents/open_counts.js").OpenCounts}} Overview
  */
+
+const MAX_CARDS = 6, MAX_CARDS_ABOVE_TABLE = 3;
 
 /**
  * Returns the edges of a site. An edge that has started with a new database has several entries, of which the latest counts.
@@ -37,11 +43,6 @@ function isLost(e) {
   return !(e.reachable ?? e.live);
 }
 
-/** @param {number} ms */
-function elapsed(ms) {
-  return timeDistance(new Date(now() - ms).toISOString());
-}
-
 /**
  * Returns the badge for a site or an edge that is out of contact.
  * @param {Edge[]} edges
@@ -61,11 +62,16 @@ function health(s) {
 }
 
 /**
- * Sorts the sites by health, with the worst first, and then by name.
+ * Sorts the sites with the worst first, and then by name.
  * @param {Site[]} all
+ * @param {Overview["counts"]} [counts]
  */
-export function worstFirst(all) {
-  return [...all].sort((a, b) => health(a) - health(b) || a.site.localeCompare(b.site));
+export function worstFirst(all, counts) {
+  const ranked = all.map(s => {
+    const open = counts?.of("site", s.site), [critical, page, error, warning] = SEVERITIES.map(name => s.alerts?.[name]);
+    return { s, keys: [!isReachable(s), open?.triggered, open?.acknowledged, health(s) === 1, critical, page, error, s.local?.state !== "current", warning] };
+  });
+  return ranked.sort((a, b) => a.keys.map((key, n) => Number(b.keys[n] || 0) - Number(key || 0)).find(d => d) || a.s.site.localeCompare(b.s.site)).map(({ s }) => s);
 }
 
 /** @param {Site} s */
@@ -82,11 +88,16 @@ export function healthSummary(all) {
 }
 
 /** @param {Edge} e */
+function edgeLink(e) {
+  return nodeLink(e.url, "alerts", e.group === "main" ? e.node : `${e.group}/${e.node}`);
+}
+
+/** @param {Edge} e */
 function edgeLine(e) {
   const seen = e.last_seen_ms_ago < 0 ? "not seen yet" : `last seen ${elapsed(e.last_seen_ms_ago)} ago`;
-  const details = [seen, (e.live || e.firing) && count(e.firing, "firing alert"), e.high > e.cursor && `${count(e.high - e.cursor, "alert update")} pending`];
+  const details = [seen, (e.live || e.firing) && count(e.firing, "forwarded alert"), e.high > e.cursor && `${count(e.high - e.cursor, "alert update")} pending`];
   return element("li", { class: "item spread" },
-    element("span", {}, element("span", { class: "soft" }, "Edge "), element("strong", {}, e.group === "main" ? e.node : `${e.group}/${e.node}`), " ", isLost(e) ? lostBadge([e]) : ""),
+    element("span", {}, element("span", { class: "soft" }, "Edge "), element("strong", {}, edgeLink(e)), " ", isLost(e) ? lostBadge([e]) : ""),
     element("small", {}, details.filter(text => text).join(" · ")));
 }
 
@@ -110,12 +121,20 @@ function maintenance(m) {
 }
 
 /**
+ * @param {SiteList} list
+ * @param {string} view
+ */
+function otherNodes({ node, globals }, view) {
+  return globals.filter(g => g.name !== node).flatMap((g, n) => [n ? ", " : "", nodeLink(g.url, view, g.name)]);
+}
+
+/**
  * @param {string} site
  * @param {SiteList} list
  */
-function confirmRetire(site, { node, globals }) {
+function confirmRetire(site, list) {
   const name = /** @type {HTMLInputElement} */ (element("input", { id: "confirm-site", autocomplete: "off", autocapitalize: "off" }));
-  const others = globals.filter(g => g.name !== node).flatMap((g, n) => [n ? ", " : "", g.url ? link(`${g.url.replace(/\/$/, "")}/#/sites`, g.name) : g.name]);
+  const others = otherNodes(list, "sites"), { node } = list;
   dialog(`Retire ${site}?`, [
     element("p", {}, `Retire a site only if it has been shut down permanently. Node ${node} will remove ${site} and resolve all of its alerts.`),
     others.length ? element("p", {}, "Afterward, retire the site on the other global nodes too (", ...others, "), or run ",
@@ -128,35 +147,92 @@ function confirmRetire(site, { node, globals }) {
   name.focus();
 }
 
+/** @param {Site} s */
+function alertCounts({ site, alerts = {}, local }) {
+  const links = Object.entries(alerts).filter(([, n]) => n).map(([name, n]) => {
+    const severity = SEVERITIES.includes(name) ? [`severity=~"(?i)${name}"`] : name === "other" ? [`severity!~"(?i)${SEVERITIES.join("|")}"`] : [];
+    const states = name === "suppressed" ? "active=false" : "silenced=false&inhibited=false&muted=false";
+    return element("a", { href: `#/alerts?${matchers.filter([`site="${site}"`, ...severity])}&${states}` },
+      badge(`${n.toLocaleString("en-US")} ${name}`, name === "warning" || name === "info" ? name : SEVERITIES.includes(name) ? "critical" : "neutral"));
+  });
+  return links.length ? element("span", { class: "alert-counts" }, ...links) : local?.state === "current" ? "No alerts" : "No known alerts";
+}
+
+/**
+ * Counts the site's local silences, and the global silences that name it.
+ * @param {Site} s
+ * @param {Maintenance[]} silences
+ */
+function silenceCounts({ site, local }, silences) {
+  const own = `site="${site}"`, global = silences.filter(m => m.state !== "expired" && m.matchers.includes(own) && matchers.split(m.matchers).includes(own)).length;
+  const text = [local?.silences && `${local.silences} local`, global && `${global} global`].filter(part => part).join(", ");
+  return text && element("a", { href: `#/silences?site=${site}` }, text);
+}
+
 /**
  * @param {Site} s
- * @param {SiteList} list
- * @param {Maintenance[]} windows
- * @param {import("../incidents/open_counts.js").OpenCounts} counts
+ * @param {Overview} overview
  */
-function sitePanel(s, list, windows, counts) {
-  const matcher = `{site="${s.site}"}`;
+function siteFacts(s, { list, silences, counts }) {
+  const peers = s.local?.state === "no_data" ? otherNodes(list, `sites/${s.site}`) : [];
   /** @type {[string, ...(Node | string)[]][]} */
-  const since = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
+  const rows = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
+  if (s.roster?.length) rows.push(["Roster", ...s.roster.map(r => element("div", {}, personLink(r.user), " ", element("small", {}, r.schedule || "")))]);
+  rows.push(["Incidents", openCountLinks(counts, "site", s.site) || "None open"], ["Alerts", alertCounts(s)],
+    ["Silences", silenceCounts(s, silences) || (s.local?.state === "current" ? "None for this site" : "None known")],
+    ["Local alerts", ...sharingState(s), peers.length ? element("div", {}, "Another node may have them: ", ...peers) : ""],
+    ["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);
+  return facts([...rows, ...silences.filter(m => m.state !== "expired" && m.matchers === `{site="${s.site}"}`).map(maintenance)]);
+}
+
+/**
+ * @param {Site} s
+ * @param {Overview} overview
+ * @param {boolean} alone True if the view shows only this site.
+ */
+async function sitePanel(s, overview, alone) {
+  const filter = `site="${s.site}"`, { list } = overview;
+  const alerts = alone || !isReachable(s) ? await topAlerts({ filter }, { filter }).catch(() => undefined) : undefined;
   return panel(s.site, [
-    padded(facts([...since, ["Incidents", openCountLinks(counts, "site", s.site) || "None open"],
-      ["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)],
-      ...windows.filter(m => m.state !== "expired" && m.matchers === matcher).map(maintenance)])),
+    padded(siteFacts(s, overview)),
+    ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts"), alerts] : []),
     element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(edgeLine)),
     element("div", { class: "panel-foot spread" },
-      element("a", { href: `#/alerts?filter=${encodeURIComponent(matcher)}`, "aria-label": `View alerts of ${s.site}` }, "View alerts"),
+      element("a", { class: isReachable(s) ? "" : "button first", href: `#/alerts?${matchers.filter([filter])}`, "aria-label": `View alerts of ${s.site}` }, "View alerts"),
       s.state === "live" || isReachable(s) ? "" : button("Retire", () => confirmRetire(s.site, list),
-        { denied: list.denied.retire, attributes: { id: `retire-${s.site}`, class: "danger", "aria-haspopup": "dialog", "aria-label": `Retire ${s.site}` } })),
+        { denied: list.denied.retire, attributes: { id: `retire-${s.site}`, class: "retire", "aria-haspopup": "dialog", "aria-label": `Retire ${s.site}` } })),
   ], healthBadge(s));
 }
 
-/** @returns {Promise<Node[]>} */
-export async function sites() {
-  /** @type {[SiteList, {silences: Maintenance[]}, import("../incidents/open_counts.js").OpenCounts]} */
-  const [list, { silences }, counts] = await Promise.all([callApi("api/v1/sites"), callApi("api/v1/silences"), loadOpenCounts()]);
-  const summary = healthSummary(list.sites), unreachable = list.sites.filter(s => !isReachable(s)).length;
-  document.title = `${unreachable ? `● ${unreachable} unreachable · ` : ""}Sites`;
-  return [heading("Sites", { about: [`${summary}, as seen from ${list.node}`], news: summary }),
-    list.sites.length ? element("div", { class: "sites" }, ...worstFirst(list.sites).map(s => sitePanel(s, list, silences, counts)))
-      : emptyState("server", "No sites yet", "A site appears here when its first edge connects to this node.")];
+/**
+ * @param {Site[]} all
+ * @param {Overview} overview
+ */
+function siteTable(all, { silences, counts }) {
+  return table("Sites", [
+    { name: "Site", kind: "bare", cell: s => [element("a", { class: "name", href: `#/sites/${s.site}` }, s.site), " ", health(s) < 2 || s.state !== "live" ? healthBadge(s) : ""] },
+    { name: "Incidents", kind: "bare", cell: s => openCountLinks(counts, "site", s.site) },
+    { name: "Alerts", kind: "bare", cell: alertCounts },
+    { name: "Silences", cell: s => silenceCounts(s, silences) },
+    { name: "Local alerts", kind: "bare", cell: sharingState },
+    { name: "Edges", kind: "optional", cell: s => edgesOf(s).flatMap((e, n) => [n ? ", " : "", edgeLink(e)]) },
+  ], all, s => ({ "data-key": s.site }));
+}
+
+/**
+ * @param {string} name The only site to show, or "".
+ * @returns {Promise<Node[]>}
+ */
+export async function sites(name) {
+  /** @type {[SiteList, {silences: Maintenance[]}, Overview["counts"]]} */
+  const [list, { silences }, counts] = await Promise.all([callApi("api/v1/sites?local=true"), callApi("api/v1/silences"), loadOpenCounts()]);
+  const overview = { list, silences, counts }, all = worstFirst(list.sites.filter(s => !name || s.site === name), counts);
+  if (name && !all.length) throw new ApiError(404, "Site not found. A site appears when its first edge connects to this node.");
+  const summary = healthSummary(all), unreachable = all.filter(s => !isReachable(s)), many = all.length > MAX_CARDS;
+  const cards = await Promise.all((many ? unreachable.slice(0, MAX_CARDS_ABOVE_TABLE) : all).map(s => sitePanel(s, overview, !!name)));
+  document.title = name || `${unreachable.length ? `● ${unreachable.length} unreachable · ` : ""}Sites`;
+  return [name ? heading(`Site ${name}`, { parent: ["Sites", "#/sites"], about: [`As seen from ${list.node}`] })
+    : heading("Sites", { about: [`${summary}, as seen from ${list.node}`], news: summary }),
+  all.length ? element("div", { class: "sites" }, ...cards) : emptyState("server", "No sites yet", "A site appears here when its first edge connects to this node."),
+  ...(many ? [siteTable(all, overview)] : [])];
 }

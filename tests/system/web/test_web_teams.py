@@ -170,7 +170,7 @@ def test_home_for_an_account(world, screen):
 
 def test_only_an_admin_retires_an_unreachable_site(world, screen):
     show(world, screen, "sites", "1 of 3 sites unreachable", company.RESPONDER)
-    assert texts(screen, ".sites .panel-head") == ["lon1 Unreachable", "ams1 Reachable", "fra1 Reachable"]
+    assert texts(screen, ".sites .panel-head") == ["lon1 Unreachable", "fra1 Reachable", "ams1 Reachable"]
     assert texts(screen, ".edges strong") == ["e1", "e2"] * 3
     for site in ("lon1", "ams1", "fra1"):
         assert texts(screen, f"[data-key='panel {site}'] .open-counts a") == count_badges(world, f"site={site}")
