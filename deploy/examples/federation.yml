@@ -10,6 +10,7 @@ uplink:
     - {name: g1, url: "https://g1.example.org:9195"}
     - {name: g2, url: "https://g2.example.org:9195"}
 peers: {expected: 2} # The number of edges at this site.
+share: {enabled: true} # Show this site's warnings and silences at the global tier.
 # If no global node is reachable, the edge sends pages according to these steps.
 standby:
   steps:

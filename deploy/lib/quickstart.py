@@ -11,6 +11,7 @@ import signal
 import socket
 import sys
 import threading
+import time
 
 from cluster import HOST, PASSWORD, USER, Cluster, Receiver, request, say, stop_leftovers, wait_for
 
@@ -91,6 +92,7 @@ standby:
 heartbeats:
   - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 1m}
 snitch: {url: "@RECEIVER@/snitch/edges", every: 10s}
+share: {enabled: true, matchers: ['alertname!="Watchdog"']}
 """
 
 
@@ -195,9 +197,19 @@ class Demo:
 
 # ---- shown to a person ----
 
+def post_warnings(demo: Demo) -> None:
+    for site, name, instance, summary in [("fra1", "DiskSlow", "blob1", "Writes take 80 ms"),
+                                          ("fra1", "FanSlow", "blob2", "A fan is below 900 rpm"),
+                                          ("ams1", "UPSOnBattery", "ups2", "The UPS has 12 minutes left")]:
+        demo.post(site, name, labels={"alertname": name, "severity": "warning", "team": "storage", "instance": instance},
+                  annotations={"summary": summary}, startsAt=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
+                  endsAt="2100-01-01T00:00:00Z")
+
+
 def show(demo):
     demo.prepare()
     demo.start(announce)
+    post_warnings(demo)
     incident = wait_for_both_sites(demo, "DiskFull")
     wait_for_step(demo, incident, 0, 60)
     say("Firing and then resolving a second alert, CacheDown, to show the resolved notification")
@@ -216,10 +228,11 @@ To acknowledge it, open the link in one of the pages above, or run these command
   {tool} incidents list
   {tool} incidents ack {incident['id']} --comment "Looking into it"
 
-You can also list the on-call engineers, the sites and the heartbeat monitors:
+You can also list the on-call engineers, the sites, their warnings and the heartbeat monitors:
 
   {tool} oncall
   {tool} sites
+  {tool} sites alerts
   {tool} heartbeats --alertmanager.url={demo.cluster.edge_url('fra1', 'e1')}
 
 Web interface:   {demo.cluster.global_url('g1')} (user {USER}, password {PASSWORD})

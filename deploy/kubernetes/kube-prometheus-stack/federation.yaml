@@ -31,6 +31,7 @@ extraManifests:
           globals:
             - {name: tocsin-global-0, url: "https://tocsin-global-0.monitoring.svc:9195"}
             - {name: tocsin-global-1, url: "https://tocsin-global-1.monitoring.svc:9195"}
+        share: {enabled: true} # Shows the warnings and silences at the global tier.
         heartbeats:
           - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 10m, wait_for_first: true}
         receivers:
