@@ -1,0 +1,123 @@
+"""The web views of the sites' local alerts and silences. SCREENSHOTS names a directory for pictures."""
+import os
+
+import pytest
+import web_checks
+from browser import Browser
+from cluster import PASSWORD, request, wait_for
+from datacenters import PATIENCE_S, Datacenters, alert, silence
+from web_catalog import OBSERVER
+
+MARKUP = "<img src=x id=injected>"
+# Adds copies of the first reachable site to the node's response.
+SIXTY_SITES = """const original = window.fetch;
+window.fetch = async (url, options) => {
+  const response = await original(url, options);
+  if (!String(url).includes("v1/sites")) return response;
+  const list = await response.json(), model = list.sites.find(s => s.reachable);
+  for (let n = 4; n <= 60; n++) list.sites.push({ ...model, site: `dc${n}`, alerts: { warning: n % 7 },
+    local: { ...model.local, silences: n % 3, state: n === 7 ? "off" : "current", age_ms: n === 7 ? -1 : 3000 } });
+  return Response.json(list);
+};"""
+
+
+@pytest.fixture(scope="module")
+def c(tmp_path_factory):
+    with Datacenters(tmp_path_factory.mktemp("views"), ["ams1", "fra1", "lon1"], ["e1"], ["g1", "g2"], silent_after="30s") as c:
+        c.fire("lon1", alert("UPSOnBattery", summary="UPS 2 has 12 minutes left", team="facilities", instance="ups2"))
+        c.fire("ams1", alert("DiskSlow", team="storage", instance="db1:9100"), alert(MARKUP, "info", MARKUP, note=MARKUP))
+        c.fire("fra1", alert("DatabaseDown", "critical", "PostgreSQL does not respond", team="database", instance="db1:9187"),
+               alert("RAIDDegraded", summary="One disk of md0 has failed", team="storage", instance="db1:9100"),
+               *(alert("FanSlow", summary="A fan is below 900 rpm", team="web", instance=f"web{n}") for n in range(3)))
+        assert request(c.url("fra1/e1") + "/api/v2/silences", silence(instance="web1") | {"comment": MARKUP})[0] == 200
+        wait_for("the alerts", PATIENCE_S, lambda: len(c.shown("")) >= 8 and c.site("fra1")["local"]["silences"], every=1)
+        c.cut("lon1")
+        wait_for("the outage", PATIENCE_S, lambda: (s := c.site("lon1"))["state"] == "silent" and not s["reachable"], every=2)
+        yield c
+
+
+@pytest.fixture(scope="module")
+def screen(c):
+    browser = Browser(c.folder)
+    browser.cdp("Page.addScriptToEvaluateOnNewDocument", source=OBSERVER)
+    browser.log_in("wei", PASSWORD)
+    yield browser
+    browser.close()
+
+
+def show(c, screen, view, text, node="g1"):
+    screen.open(f"{c.url(node)}/#/{view}")
+    return screen.until(text)
+
+
+def check(screen, name):
+    for width, height in ((360, 1400), (1280, 900)):
+        screen.emulate(width, height)
+        if "SCREENSHOTS" in os.environ:
+            screen.picture(f"{os.environ['SCREENSHOTS']}/{name}-{width}.png")
+        assert web_checks.layout(screen, width) == []
+    assert web_checks.accessibility(screen) == []
+    assert screen.run("return document.getElementById('injected')") is None
+
+
+def values(screen, selector, name="innerText"):
+    return screen.run("return [...document.querySelectorAll(arguments[0])].map(e => e[arguments[1]])", selector, name)
+
+
+def test_the_worst_site_comes_first_with_its_last_alerts(c, screen):
+    show(c, screen, "sites", "UPS 2 has 12 minutes left")
+    assert values(screen, ".sites h2") == ["lon1", "fra1", "ams1"]
+    assert all(text in values(screen, ".sites .panel")[0] for text in ("lola", "Out of date", "Last known alerts"))
+    assert values(screen, ".sites .first") == ["View alerts"]
+    check(screen, "sites")
+    screen.click("[data-key='panel fra1'] .alert-counts a:has(.warning)")
+    screen.until("3 alerts, 3 active. 3 local")
+
+
+def test_alerts_are_filtered_by_site_team_and_severity(c, screen):
+    assert "Out of date: lon1" in show(c, screen, "alerts", MARKUP)
+    check(screen, "alerts")
+    for name, value, text in (("site", "fra1", "5 alerts, 4"), ("severity", "warning", "4 alerts, 3"), ("team", "web", "3 alerts, 2")):
+        screen.click(f"#scope-{name} [value={value}]")
+        screen.until(text)
+
+
+def test_a_local_silence_is_read_only(c, screen):
+    assert MARKUP in show(c, screen, "silences?site=fra1", "Local to fra1")
+    assert values(screen, ".silences button") == []
+    assert f":{c.port('fra1/e1')}/#/silences/" in values(screen, ".silences a", "href")[0]
+    check(screen, "silences")
+    screen.click("#scope-site [value=ams1]")
+    screen.until("No silences match")
+
+
+def test_an_incident_shows_the_warnings_of_its_hosts(c, screen):
+    incident = next(i["id"] for i in c.incidents("g1") if i["title"] == "DatabaseDown")
+    show(c, screen, f"incidents/{incident}", "Local alerts on the same hosts")
+    assert values(screen, ".top-alerts a") == ["RAIDDegraded"]
+    check(screen, "incident")
+
+
+def test_the_silence_form_counts_local_alerts_or_links_to_the_edge(c, screen):
+    for instance, text in (("web0", "It silences 1 local alert."), ("db1:9100", "use the form of its edge")):
+        show(c, screen, f'alerts?kind=local&filter={{site="fra1",instance="{instance}"}}', "1 alert, 1 active")
+        screen.click(".alert-links a[href^='#/silences/new']")
+        screen.until(text)
+    [link] = values(screen, "#preview a", "href")
+    assert f":{c.port('fra1/e1')}/#/silences/new?" in link and "fra1" not in link
+    show(c, screen, 'silences/new?filter={alertname="DiskSlow"}', "1 matching alert belongs to another team")
+    assert values(screen, "#preview a") == ["ams1"]
+
+
+def test_sixty_sites_are_a_table(c, screen):
+    screen.run(SIXTY_SITES)
+    show(c, screen, "sites", "1 of 60 sites unreachable")
+    assert values(screen, "tbody .name")[:2] == ["lon1", "fra1"] and values(screen, ".sites h2") == ["lon1"]
+    check(screen, "sixty-sites")
+
+
+def test_a_restarted_node_links_to_its_peer(c, screen):
+    c.kill("g2")
+    c.start_global("g2")
+    c.wait_ready("g2", PATIENCE_S)
+    assert "No data" in show(c, screen, "sites/lon1", "Another node may have them: g1", "g2")
