@@ -76,6 +76,7 @@ nav:
       - operate/prometheus-operator.md
       - operate/configuration.md
       - operate/forwarding.md
+      - operate/central-sre.md
       - operate/route-tests.md
       - operate/templates.md
       - operate/standby.md

@@ -932,8 +932,14 @@ paths:
       tags: [Silences]
       summary: List silences and their effect on firing alerts
       x-permission: view
+      parameters:
+        - {name: local, in: query, description: Adds the silences that the sites share., schema: *boolean}
+        - {name: site, in: query, description: Hides silences that cannot apply at this site., schema: *text}
+        - {name: team, in: query, description: Hides silences that cannot apply to this team or those below it., schema: *text}
+        - {name: severity, in: query, description: Hides silences that cannot apply to this severity., schema: *text}
       responses:
         <<: *rejections
+        400: *error
         200:
           description: Active and pending silences, and silences that expired within the last day.
           content:
@@ -943,6 +949,22 @@ paths:
                 required: [v, silences]
                 properties:
                   v: *v
+                  local_silences:
+                    type: array
+                    description: Up to 1,000 silences that were created at edges, and can be changed only there.
+                    items:
+                      type: object
+                      properties:
+                        id: *text
+                        site: *text
+                        state: {type: string, enum: [pending, active]}
+                        matchers: *text
+                        created_by: *text
+                        comment: *text
+                        starts_at: *time
+                        ends_at: *time
+                        edge_url: *text
+                  local_omitted: {type: integer, description: The number of local silences that exceed a limit.}
                   silences:
                     type: array
                     items:
@@ -966,6 +988,7 @@ paths:
                             The number of firing alerts that the silence matches. It can be absent if there are thousands of silences.
                         at_edges: &at_edges {type: boolean, description: Whether the edges also apply the silence.}
                         teams: &covered_teams {<<: *texts, description: The teams that the silence covers. Absent if it covers all teams.}
+                        granted_site: &granted_site {type: string, description: The site whose grant the silence was created with.}
                         denied:
                           type: object
                           description: Has the key `silence.save` with an error message if the user may not edit the silence.
@@ -993,6 +1016,14 @@ paths:
                   of_other_teams: {type: integer, description: The number of matching alerts that belong to other teams.}
                   at_edges: *at_edges
                   teams: *covered_teams
+                  granted_site: *granted_site
+                  local:
+                    type: object
+                    description: The same counts for the sites' local alerts, if any match. They are silenced only if `at_edges` is true.
+                    properties:
+                      alerts: *integer
+                      of_other_teams: *integer
+                      incomplete: {type: boolean, description: Whether further local alerts may match.}
                   warning: *text
                   incidents: {type: array, items: {type: object, properties: {id: *text, title: *text, team: *text}}}
                   next: {type: array, description: The next start times of a recurring silence., items: *time}
@@ -1067,6 +1098,9 @@ paths:
       tags: [Sites and teams]
       summary: List sites with their edges and paging duty
       x-permission: view
+      parameters:
+        - {name: local, in: query, description: "Adds `alerts`, `local`, `roster`, and each edge's `url` and `sharing`.", schema: *boolean}
+        - {name: alerts, in: query, description: "If false, `alerts` is omitted, which is faster.", schema: *boolean}
       responses:
         <<: *rejections
         200:
@@ -2067,6 +2101,24 @@ components:
         granted_by: {type: string, description: The edge that assigns paging duty.}
         unreachable_since: *time
         last_standby_page_at: *time
+        alerts:
+          type: object
+          description: The number of active forwarded and local alerts for each known severity and `other`, and of `suppressed` alerts.
+          additionalProperties: *integer
+        local:
+          type: object
+          description: The local alerts and silences that the site shares.
+          properties:
+            state: &sharing_state {type: string, enum: ["off", no_data, over_limit, stale, partial, current]}
+            age_ms: {type: integer, description: The value is -1 if there is no data.}
+            alerts: *integer
+            silences: *integer
+            omitted_alerts: {type: integer, description: The number of alerts that are counted but not listed.}
+            omitted_silences: *integer
+        roster:
+          type: array
+          description: The people who are now on the roster of an unreachable site.
+          items: {type: object, properties: {user: *text, schedule: *text}}
         streams:
           type: array
           description: The edges of the site. An edge gets another entry if it starts with a new database.
@@ -2083,6 +2135,8 @@ components:
               granted_by: *text
               settled: *boolean
               epoch: *integer
+              url: *text
+              sharing: *sharing_state
               cursor: {type: integer, description: The newest alert update that this node has received.}
               high: {type: integer, description: The newest alert update on the edge.}
               firing: {<<: *integer, description: The number of firing alerts.}

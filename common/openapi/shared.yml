@@ -81,6 +81,10 @@ paths:
         - {name: groups, in: query, description: The maximum number of groups., schema: {type: integer, minimum: 0, maximum: 500}}
         - {name: alerts, in: query, description: The maximum number of alerts per group., schema: {type: integer, minimum: 0, maximum: 500}}
         - {name: fingerprint, in: query, description: Selects one alert., schema: {type: string, pattern: "^[0-9a-f]{16}$"}}
+        - &local {name: local, in: query, description: Makes a global node add the local alerts that the sites share., schema: *boolean}
+        - {name: forwarded, in: query, description: "If false, a global node omits the forwarded alerts.", schema: *boolean}
+        - {name: team, in: query, description: Makes a global node select the alerts of this team and those below it., schema: *text}
+        - {name: hosts_of, in: query, description: Makes a global node select the alerts for the hosts of this incident., schema: *text}
       responses:
         <<: *rejections
         200:
@@ -102,6 +106,7 @@ paths:
         - *silenced
         - *inhibited
         - *muted
+        - *local
         - {name: name, in: query, description: The label whose values to list. By default the names are listed., schema: *text}
         - {name: like, in: query, description: A substring that each result must contain., schema: *text}
       responses:
@@ -902,6 +907,7 @@ components:
         v: *v
         alerts: {type: integer, description: The number of matching alerts.}
         active: {type: integer, description: The number of matching alerts that are not suppressed.}
+        local: {type: integer, description: The number of matching local alerts.}
         matching_groups: *integer
         groups:
           type: array
@@ -914,6 +920,8 @@ components:
               muted_by: *texts
               alerts: *integer
               active: *integer
+              local: *integer
+              omitted: {type: integer, description: The number of local alerts that their sites only count.}
               severity: *text
               shown:
                 type: array
@@ -931,6 +939,10 @@ components:
                     muted_by: *texts
                     suppressed: *text
                     team: *text
+                    local:
+                      type: object
+                      description: Present for a local alert, which opens no incident.
+                      properties: {state: {type: string, enum: [active, silenced, inhibited, muted]}, edge_url: *text}
     Matcher:
       type: object
       required: [name, value, isRegex]
