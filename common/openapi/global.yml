@@ -195,7 +195,7 @@ paths:
           in: query
           description: Selects the incidents that paged you, that you acknowledged, or that have you as assignee or responder.
           schema: *boolean
-        - {name: fold, in: query, description: Omits inhibited incidents whose source is in the list., schema: *boolean}
+        - {name: fold, in: query, description: Omits inhibited and attached incidents whose source or cause is listed., schema: *boolean}
         - {name: folded_under, in: query, description: Selects the incidents that `fold` omits for this source., schema: *text}
         - {name: permissions, in: query, description: Adds `denied`. The default and maximum limit is then 100., schema: *boolean}
         - {name: limit, in: query, description: The maximum number of incidents., schema: {type: integer, minimum: 1, maximum: 10000, default: 500}}
@@ -213,6 +213,7 @@ paths:
                   incidents: {type: array, items: {$ref: "#/components/schemas/Incident"}}
                   matching: {type: integer, description: The number of matching incidents including any beyond the limit.}
                   folded: {type: integer, description: The number of matching incidents that `fold` omits.}
+                  folded_attached: {type: integer, description: The number of attached incidents among them.}
                   counts: {$ref: "#/components/schemas/IncidentCounts"}
                   denied: {type: object, description: Has the key `create` if the user may not create incidents., additionalProperties: *text}
                   node: *text
@@ -313,6 +314,95 @@ paths:
       summary: Add a note to the timeline
       description: You can also add a note to a resolved incident. The node ignores a duplicate within 30 seconds.
       security: *login_or_link
+      requestBody: {$ref: "#/components/requestBodies/Note"}
+  /api/v1/incidents/{id}/related:
+    get:
+      tags: [Incidents]
+      x-permission: view
+      operationId: listRelatedIncidents
+      summary: List related and attached incidents
+      description: >-
+        Lists up to 500 open incidents. These are the incident itself, those that began at its sites within 5 minutes of it, those that
+        are attached to it, and their causes.
+      parameters: *incident_id
+      responses:
+        <<: *rejections
+        200:
+          description: The incidents.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [v, incidents, matching]
+                properties:
+                  v: *v
+                  matching: {<<: *integer, description: The number of incidents without the limit.}
+                  incidents:
+                    type: array
+                    items:
+                      allOf:
+                        - {$ref: "#/components/schemas/Incident"}
+                        - type: object
+                          properties:
+                            comment: {<<: *text, description: The newest note or comment.}
+                            comment_by: *text
+                            viewed: {<<: *text, description: Identifies the current alerts in a request to attach the incident.}
+                            not_a_cause: {<<: *text, description: Why the incident cannot be a cause.}
+                            not_attachable: {<<: *text, description: Why the incident cannot be attached.}
+        304: *not_modified
+        404: *error
+  /api/v1/incidents/{id}/attach:
+    post:
+      <<: *action
+      operationId: attachIncidents
+      summary: Attach incidents to their cause
+      description: >-
+        Acknowledges the cause in the path, snoozes the listed incidents, and sends an update. The status is 409 if the incident cannot be
+        a cause, if all listed incidents are skipped, or if a global node has not reported that it supports attaching.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [incidents]
+              properties:
+                incidents: {<<: *texts, minItems: 1, maxItems: 500, description: The IDs of the incidents to attach.}
+                duration: {<<: *text, description: "The duration of the snooze. The default is `4h`, and the maximum is `7d`."}
+                until: {<<: *time, description: "The end of the snooze, instead of `duration`."}
+                comment: {<<: *text, description: Text to add to the update.}
+                viewed:
+                  type: object
+                  additionalProperties: *text
+                  description: The `viewed` value of each related incident by its ID. Alerts that have joined since then still page.
+            example: {incidents: [77d2e01c, 9be04a31], comment: Switch 3 is down}
+      responses:
+        <<: *rejections
+        200:
+          description: The incidents are attached.
+          content: &attach_result
+            application/json:
+              schema:
+                type: object
+                required: [v, effective, attached, skipped]
+                properties:
+                  v: *v
+                  effective: *boolean
+                  attached: {<<: *integer, description: The number of incidents that were attached.}
+                  unanswered_alerts: {<<: *integer, description: The number of their alerts that still page.}
+                  skipped: {type: array, items: {type: object, properties: {id: *text, title: *text, reason: *text}}}
+        202: {description: The change is stored but has not reached all nodes yet., content: *attach_result}
+        400: *error
+        404: *error
+        409: *conflict
+  /api/v1/incidents/{id}/update:
+    post:
+      <<: *action
+      operationId: sendUpdate
+      summary: Send an update to the people who were paged
+      description: >-
+        Adds a note, and sends it to each person and channel that was paged for the incident or for those attached to it. After an update,
+        the next one waits for a minute. The node ignores a duplicate within 30 seconds.
       requestBody: {$ref: "#/components/requestBodies/Note"}
   /api/v1/incidents/{id}/escalate:
     post:
@@ -1789,6 +1879,7 @@ components:
         acknowledged: *integer
         resolved: *integer
         escalated: *integer
+        attached: *integer
         pages: *integer
         night_pages: *integer
         wakeups: *integer
@@ -1907,7 +1998,11 @@ components:
     Incident:
       properties:
         responder_names: {<<: *texts, description: In lists only. The assignee and the recipients of the current step.}
-        folded: {type: integer, description: In the list only. The number of inhibited incidents that are folded under this one.}
+        folded: {type: integer, description: In the list only. The number of incidents that are folded under this one.}
+        folded_attached: {type: integer, description: In the list only. The number of attached incidents among them.}
+        attached_to: {<<: *text, description: The ID of the cause that the incident is attached to.}
+        cause_title: {<<: *text, description: The title of that cause.}
+        release_at: {<<: *time, description: When the attachment ends unless the cause returns.}
         urgency: {type: string, enum: [high, low], description: The value is `low` while the incident waits for support hours.}
         dedup_key: {type: string, description: A key that all occurrences of the incident share.}
         alerts: {type: integer, description: "The number of firing alerts, or of all alerts if the incident is resolved."}
@@ -1992,6 +2087,8 @@ components:
           <<: *inhibitions
           description: Up to 1,000 incidents that this incident inhibits. Absent if the request uses a link key.
         inhibits_left_out: *integer
+        related_incidents: {<<: *integer, description: The number of other teams' open incidents that began at its sites within 5 minutes.}
+        attached_incidents: {<<: *integer, description: The number of open incidents that are attached to this one.}
         acks:
           type: array
           items: {type: object, properties: {user: *text, at: *time,

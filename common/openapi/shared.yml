@@ -1009,7 +1009,9 @@ components:
         - {enum: [told, not told], description: "A follow-up notification was sent, or could not be sent."}
         - {enum: [acknowledged, unacknowledged], description: An acknowledgement or a snooze began or ended.}
         - {enum: [standby acknowledgement], description: An acknowledgement from standby did not stop the escalation.}
-        - {enum: [note, escalated, responder, reassigned], description: A user performed this action.}
+        - {enum: [note, escalated, responder, reassigned, update], description: A user performed this action.}
+        - {enum: [attached, detached], description: "A user attached the incident to its cause, or took it back."}
+        - {enum: [cause], description: A user attached other incidents to this one.}
     WebhookPayload:
       type: object
       description: >-

@@ -10,6 +10,7 @@
 #include "global/core/api/alerts_v2_api.h"
 #include "global/core/api/bulk_actions.h"
 #include "global/core/api/routes.h"
+#include "global/core/causes/watch.h"
 #include "global/core/config/config.h"
 #include "global/core/edits/edit_sync.h"
 #include "global/core/edits/edit_table.h"
@@ -434,6 +435,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
 {
     int64_t wake = run_decisions(g, out);
 
+    cause_watch_run(g, out);
     reconciler_tick(g);
     throttle_tick(g);
     incidents_escalate(g, out);
@@ -445,6 +447,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
     incidents_flush(g, out); /* Write the changes caused by pages that have just finished. */
     wake = min_i64(wake, pending_writes_confirm(g, out));
     wake = min_i64(wake, reconciler_next_ms(g));
+    wake = min_i64(wake, cause_watch_next_ms(g));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
     wake = min_i64(wake, throttle_next_ms(g));
     wake = min_i64(wake, inhibitions_next_ms(g));
@@ -591,6 +594,7 @@ static const struct global_events events = {
     .on_opt_out = incident_on_opt_out,
     .needs_reply_id = page_needs_reply_id,
     .standby_acknowledge = standby_acknowledge,
+    .on_incident_review = cause_watch_on_incident,
     .new_engine = global_new,
 };
 
@@ -632,6 +636,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->lifecycle = lifecycle_new();
     m->retention = retention_new();
     m->owners = owners_new();
+    m->cause_watch = cause_watch_new();
     m->rosters = rosters_new();
     m->standby_timeline = standby_timeline_new();
     m->job_heartbeats = job_heartbeats_new();
@@ -697,6 +702,7 @@ static void free_modules(struct global *g)
     job_heartbeats_free(g);
     free(node_modules(g)->standby_timeline);
     free(node_modules(g)->rosters);
+    free(node_modules(g)->cause_watch);
     free(node_modules(g)->owners);
     free(node_modules(g)->retention);
     free(node_modules(g)->lifecycle);

@@ -94,7 +94,7 @@ CHANGES = {
     "rules": BASE["rules"][::-1], "rules.0.name": "other", "rules.0.matchers": ['a="2"'], "rules.0.by": ["b"], "rules.0.mode": "per-site",
     "rules.1.dedup": False, "rules.0.ack_covers": "incident", "rules.0.on_site_silent": "hold", "rules.0.urgency": "low",
     "rules.0.outside_support_hours": "wait", "rules.0.on_sites": [2], "reopen_window": "6m", "retention": "1h", "silent_after": "2m",
-    "group_wait": "35s",
+    "group_wait": "35s", "outage_alarm": {"enabled": True},
     "heartbeats.0.name": "other", "heartbeats.0.every": "2h", "heartbeats.1.cron": "0 3 * * *", "heartbeats.1.time_zone": "Asia/Tokyo",
     "heartbeats.1.grace": "7m", "heartbeats.0.severity": "warning", "heartbeats.0.labels": {"team": "storage"},
     "snitch.url": "https://example.org/SECRET2", "pagerduty.webhook_secrets": ["SECRET-fedcba9876543210"], "templates": [],

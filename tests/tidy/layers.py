@@ -24,14 +24,14 @@ RUNTIME = f"{SHARED} common/io"
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
-                    "subject template/text template/defaults template integrations integrations/services receivers roster snapshot route config "
-                    "alerts group notify monitoring api api/overview sms access web")),
+                    "subject template/text template/defaults template integrations integrations/services receivers roster snapshot "
+                    "route config alerts group notify monitoring api api/overview sms access web")),
     "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby handback drill relay standby_api health senders "
                            "sender_alerts sharing api .")),
     "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "
                              "incident firings paging inhibition rosters "
-                             "handover lifecycle standby health status sharing federation webhooks preview report listing directory access "
-                             "postmortem profiles schedules editors edits_api api .")),
+                             "handover lifecycle causes standby health status sharing federation webhooks preview report listing "
+                             "directory access postmortem profiles schedules editors edits_api api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),

@@ -23,7 +23,7 @@ ADDED_IN_0_4 = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v
 # The paths that were added in 0.5.0.
 ADDED_IN_0_5 = re.compile(r"/api/v1/(edits|editors|standby|sms|full-names|postmortem|users(/\{name\}(/profile|/contact-code)?)?$)")
 # The routes that no release has, each as "METHOD PATH".
-UNRELEASED: list[str] = []
+UNRELEASED: list[str] = ["GET /api/v1/incidents/{id}/related", "POST /api/v1/incidents/{id}/attach", "POST /api/v1/incidents/{id}/update"]
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:

@@ -503,6 +503,8 @@ static void describe_settings(struct builder *b, const struct global_config *c)
 {
     begin_subject(b, FACT_SETTING, STR_EMPTY);
     show_duration(b, "group_wait", c->group_wait_ms);
+    if (c->outage_alarm.enabled)
+        show(b, "outage_alarm.min_teams", arena_fmt(b->arena, "%lu", c->outage_alarm.min_teams));
     show_duration(b, "reopen_window", c->reopen_window_ms);
     show_duration(b, "silent_after", c->silent_after_ms);
     show_duration(b, "retention", c->retention_ms);

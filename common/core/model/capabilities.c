@@ -3,10 +3,19 @@
 #include "common/base/json/json_fields.h"
 
 /* The names are in the order of the bits. */
-static const char *const names[] = {"snooze",           "short_lease",   "manual_incidents",
-                                    "outrank",          "probe",         "link_page",
-                                    "abridged_mirrors", "message_links", "partial_mirrors",
-                                    "leave_suppressed", "edits",         "snapshots"};
+static const char *const names[] = {"snooze",
+                                    "short_lease",
+                                    "manual_incidents",
+                                    "outrank",
+                                    "probe",
+                                    "link_page",
+                                    "abridged_mirrors",
+                                    "message_links",
+                                    "partial_mirrors",
+                                    "leave_suppressed",
+                                    "edits",
+                                    "snapshots",
+                                    "attach"};
 
 void capabilities_write(struct json_writer *w, unsigned set)
 {

@@ -15,6 +15,7 @@ enum capability {
     CAN_LEAVE_SUPPRESSED = 512, /* Suppressed alerts do not keep an incident open (M9). */
     CAN_EDITS = 1024,
     CAN_SNAPSHOTS = 2048, /* The edge shares its local alerts and silences. */
+    CAN_ATTACH = 4096,
 };
 
 struct json_object;

@@ -9,6 +9,7 @@ static const struct str reasons[] = {
     [USER_NOTICE_ON_CALL] = STR_INIT("on call"),
     [USER_NOTICE_NO_ANSWER] = STR_INIT("no answer"),
     [USER_NOTICE_STANDBY] = STR_INIT("standby acknowledgement"),
+    [USER_NOTICE_UPDATE] = STR_INIT("update"),
 };
 
 static_assert(ARRAY_SIZE(reasons) == NOTICE_TOPICS, "every topic needs a reason");

@@ -439,6 +439,21 @@ static bool needs_answer(const struct json_view *incident)
            flag_of(incident, "called", false) || flag_of(incident, "may_return", false);
 }
 
+/* A link gives access to one incident only, so the other incidents need a login. */
+static void add_related(struct buf *b, const struct ack_link *link, const struct json_view *o)
+{
+    struct str cause = json_view_text(o, "cause_title");
+    uint64_t n = 0;
+
+    add(b, cause.n > 0 ? "<p id=cause>Attached to its cause, <b>$</b>.</p>" : "", cause);
+    (void)!JSON_GET(o, NULL, INTO("related_incidents", &n));
+    if (n == 0)
+        return;
+    add(b, "<a class=more id=related href='./#/incidents/$'>", link->id);
+    buf_add_fmt(b, "%lu %s began here at about the same time</a>", n,
+                n == 1 ? "incident of another team" : "incidents of other teams");
+}
+
 /* An edge nests the incident's own fields in its response. */
 static void add_incident(struct buf *b, const struct ack_link *link, const struct json_view *o,
                          struct arena *a)
@@ -453,6 +468,8 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
     is_open = !str_eq_c(json_view_text(i, "state"), "resolved");
     if (summary.n == 0)
         summary = summary_of(json_view_find(o, STR("first_alert")));
+    if (summary.n == 0)
+        summary = json_view_text(o, "alarm_summary");
     open_card(b, "section", i);
     add(b, "<h1>");
     add_title(b, i);
@@ -477,6 +494,7 @@ static void add_incident(struct buf *b, const struct ack_link *link, const struc
         add(b, "<p><strong>Acknowledged by $.</strong></p>", json_view_text(i, "acked_by"));
     }
     add_warnings(b, link, o);
+    add_related(b, link, o);
     if (is_open || needs_answer(i))
         add_snooze(b, link, new_alerts_of(i) > 0);
     if (is_open && !link->at_edge) /* Standby cannot escalate on request. */

@@ -84,6 +84,9 @@ static struct need need_of(struct global *g, const struct endpoint_match *m, str
     const struct incident *i =
         str_starts(path, STR("/api/v1/incidents/{id}")) ? incident_find(g, m->object) : NULL;
 
+    /* A page for the cause gives no right over other incidents. */
+    if (str_ends(path, STR("/attach")))
+        return (struct need){ROLE_RESPONDER, NULL};
     /* A manual incident has no firing alert, and its creator may be from any team. */
     if (p == PERMISSION_OWN_TEAM && i != NULL && system_alert_is_manual(i->system) &&
         str_ends(path, STR("/resolve")))

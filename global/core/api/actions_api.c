@@ -197,6 +197,10 @@ void actions_put_denied(struct json_writer *w, struct global *g, const struct en
             response_put_denial(w, g, r, v->name, "POST",
                                 arena_fmt(a, "/api/v1/incidents/%s/%s", i->id, v->name), a);
     }
+    response_put_denial(w, g, r, "attach", "POST",
+                        arena_fmt(a, "/api/v1/incidents/%s/attach", i->id), a);
+    response_put_denial(w, g, r, "update", "POST",
+                        arena_fmt(a, "/api/v1/incidents/%s/update", i->id), a);
     /* A silence applies only to the alerts of its author's teams. */
     if (!login_is_authorized(node_config(g), request_subject(r), i->team))
         json_put_str(w, "silence",

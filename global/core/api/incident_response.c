@@ -3,6 +3,7 @@
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/model/notice.h"
+#include "global/core/api/causes_api.h"
 #include "global/core/api/silences_api.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
@@ -180,6 +181,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (i->facts.resolved)
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
     json_put_nonempty(w, "acked_by", acked_by(i));
+    incident_put_cause(w, g, i);
     if (snooze != NULL)
         JSON_PUT(w, KV("snoozed_by", snooze->user),
                  KV_TIME("snoozed_until", ack_snooze_end_wall_ms(g, snooze)));
@@ -415,6 +417,7 @@ void incident_view_details(struct json_writer *w, const struct global *g, const 
     if (!i->facts.resolved && system_alert_is_manual(i->system) && pager_unreachable_node(g).n > 0)
         json_put_str(w, "unreachable_node", pager_unreachable_node(g));
     add_owner(w, g, i);
+    incident_put_related_counts(w, g, i);
     add_reports(w, g, i, user);
     if (!link_authenticated_request(g)) {
         inhibition_put_targets(w, i);

@@ -1,6 +1,7 @@
 #include "global/core/api/incidents_api.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/escalation/snooze.h"
 #include "common/core/model/ack_link_key.h"
 #include "global/core/api/actions_api.h"
@@ -58,6 +59,8 @@ static void put_incidents(struct json_writer *w, struct global *g, const struct 
         incident_list_put_fields(w, list->v[n].incident);
         if (list->v[n].folded > 0)
             json_put_u64(w, "folded", list->v[n].folded);
+        if (list->v[n].attached > 0)
+            json_put_u64(w, "folded_attached", list->v[n].attached);
         if (q->permissions)
             put_denied_actions(w, g, r, list->v[n].incident, a);
         json_close_object(w);
@@ -89,6 +92,8 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
     put_incidents(w, g, r, &q, &list, a);
     json_put_u64(w, "matching", list.matching);
     json_put_u64(w, "folded", list.matching - list.n);
+    if (list.attached > 0)
+        json_put_u64(w, "folded_attached", list.attached);
     incident_counts_put(w, &list.counts);
     if (q.permissions) {
         json_key_object(w, "denied");
@@ -176,6 +181,8 @@ static bool is_ack_retry(const struct global *g, const struct incident *i, struc
     const struct ack *last = ack_list_last(&i->facts.shared.acks);
 
     if (last == NULL || !ack_coverage_is_complete(i) || requests_await_user(&i->facts, user))
+        return false;
+    if (ack_is_from_attaching(last))
         return false;
     return !last->revoked && !last->outlived &&
            last->at_mono_ms > node_now(g).mono_ms - ACK_RETRY_WINDOW_MS &&

@@ -5,6 +5,7 @@
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/api/alerts_overview_api.h"
+#include "global/core/causes/watch.h"
 #include "global/core/config/config.h"
 #include "global/core/edits/edit_sync.h"
 #include "global/core/edits/edit_table.h"
@@ -78,6 +79,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     safety_net_metrics(g, m);
     status_metrics(g, m);
     incident_metrics(g, m);
+    cause_watch_metrics(g, m);
     manual_incidents_metrics(g, m);
     outboxes_metrics(g, m);
     global_silences_metrics(g, m);

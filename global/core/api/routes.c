@@ -15,6 +15,7 @@
 #include "global/core/api/alerts_v2_api.h"
 #include "global/core/api/bulk_actions.h"
 #include "global/core/api/calendar_feed.h"
+#include "global/core/api/causes_api.h"
 #include "global/core/api/digests_api.h"
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/manual_incidents_api.h"
@@ -126,6 +127,9 @@ static const struct route_row {
     /* The action is authorized separately for each incident. */
     ROUTE("POST", "/api/v1/incidents/acts", VIEW, "incident.bulk", 0, bulk_actions_post),
     INCIDENT_ACTIONS(ACTION_ROUTE)
+    ROUTE("GET", "/api/v1/incidents/{id}/related", VIEW, "incident.list", POLLED, .on_incident = incident_list_related),
+    ROUTE("POST", "/api/v1/incidents/{id}/attach", RESPOND, "incident.attach", 0, .on_incident = incident_post_attach),
+    ROUTE("POST", "/api/v1/incidents/{id}/update", RESPOND, "incident.update", 0, .on_incident = incident_post_update),
     ROUTE("GET", "/api/v1/targets", VIEW, "target.list", 0, action_targets_list),
     ROUTE("GET", "/api/v1/digests/{id}", VIEW, "digest.show", LINK, digest_show),
     ROUTE("POST", "/api/v1/digests/{id}/ack", RESPOND, "digest.ack", LINK, digest_post_ack),

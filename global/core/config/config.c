@@ -141,6 +141,10 @@ static const struct config_field fields[] = {
            "seconds. Requests, manual incidents, alarms, senders that post once and standby do not "
            "wait.",
            .fallback = "2s", .max = GROUP_WAIT_MAX_MS),
+    KEY(outage_alarm, SECTION,
+        "The alarm `TocsinOutageAcrossTeams`, which pages the root team when several teams are "
+        "paged at one site.",
+        .section = &outage_alarm_section),
     KEY_AT(reopen_window, reopen_window_ms, DURATION,
            "How long a resolved incident can be reopened if an alert fires again. After this time, "
            "the alert opens a new incident. An acknowledgement that outlasts a brief gap ends "

@@ -24,6 +24,7 @@
 #include "global/core/config/settings/buttons_config.h"
 #include "global/core/config/settings/editing_config.h"
 #include "global/core/config/settings/history_config.h"
+#include "global/core/config/settings/outage_alarm_config.h"
 #include "global/core/config/settings/pagerduty_config.h"
 #include "global/core/config/settings/profiles_config.h"
 #include "global/core/config/settings/rosters_config.h"
@@ -174,6 +175,7 @@ struct global_config {
     const struct applied_edit *edits;
     size_t edits_n;
     struct editing_config editing;
+    struct outage_alarm_config outage_alarm;
     uint64_t lock_outs; /* Counts the calls of config_lock_out_removed. */
     /* The last good versions for the database (node/stored_versions.h). Set by the daemon. */
     struct str stored_versions;

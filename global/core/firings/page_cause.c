@@ -1,6 +1,7 @@
 #include "global/core/firings/page_cause.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/escalation/snooze.h"
 #include "global/core/config/display_name.h"
 #include "global/core/incident/incident.h"
@@ -50,6 +51,8 @@ static struct str answer_end_cause(const struct global *g, const struct incident
         return str_eq(who, user) ? by_user(g, user, "unacknowledged this incident", a) : STR_EMPTY;
     if (str_eq_c(who, SNOOZE_ACTOR))
         return STR("The snooze has ended.");
+    if (str_eq_c(who, ATTACHMENT_ACTOR))
+        return arena_fmt(a, "This incident is still firing, and " STR_FMT ".", STR_ARG(end.text));
     if (str_eq_c(who, "ack_timeout"))
         return STR("The acknowledgement timed out.");
     if (str_eq_c(who, "reload"))
@@ -75,7 +78,12 @@ static const char *requested_action(const struct reason *reason, const struct in
 struct str page_cause(const struct global *g, const struct incident *i, const struct reason *reason,
                       const struct incident_action *d, struct arena *a)
 {
+    const struct incident_action *attachment = attachment_of(&i->facts);
+
     if (d != NULL && d->by[0] != '\0')
         return by_user(g, str_from(d->by), requested_action(reason, d, a), a);
+    if (attachment != NULL && reason->kind != REASON_ACK_ENDED)
+        return arena_fmt(a, "The earlier alerts are attached to their cause, %s.",
+                         attachment->text);
     return reason->kind == REASON_ACK_ENDED ? answer_end_cause(g, i, a) : STR_EMPTY;
 }

@@ -1,5 +1,6 @@
-/* Records up to which time the daily notices (daily_notices.h) are done, and which targets got one
- * as a text message. The record is a mirror, so it is stored and reaches the other nodes. */
+/* Records up to which time the daily notices (daily_notices.h) are done, and which targets got one,
+ * or an update, as a text message. The record is a mirror, so it is stored and reaches the other
+ * nodes. */
 #pragma once
 
 #include "common/base/str.h"

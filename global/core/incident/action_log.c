@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
@@ -58,10 +59,9 @@ static const struct json_field fields[] = {
 
 /* Within this time, an identical action by the same user counts as a duplicate. */
 static const int64_t duplicate_window_ms[ACTION_KINDS] = {
-    [ACTION_NOTE] = 30 * MS_PER_S,
-    [ACTION_ESCALATED] = 10 * MS_PER_S,
-    [ACTION_RESPONDER] = 30 * MS_PER_S,
-    [ACTION_REASSIGNED] = 10 * MS_PER_S,
+    [ACTION_NOTE] = 30 * MS_PER_S,      [ACTION_ESCALATED] = 10 * MS_PER_S,
+    [ACTION_RESPONDER] = 30 * MS_PER_S, [ACTION_REASSIGNED] = 10 * MS_PER_S,
+    [ACTION_UPDATE] = 30 * MS_PER_S,
 };
 
 /* ---- new actions ---- */
@@ -70,7 +70,9 @@ struct timeline_event action_timeline_entry(const struct incident_action *d, str
 {
     struct str text = str_from(d->text);
 
-    if (d->name[0] != '\0')
+    if (action_is(d, ACTION_ATTACHED))
+        text = arena_fmt(a, "%s (incident %.8s)", d->text, d->name);
+    else if (d->name[0] != '\0' && !action_is_update(d))
         text = arena_fmt(a, "%s %s%s%s", d->target_kind, d->name, text.n > 0 ? ": " : "", d->text);
     if (d->urgent)
         text = arena_fmt(a, STR_FMT "%s(urgency raised)", STR_ARG(text), text.n > 0 ? " " : "");
@@ -86,12 +88,13 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
 {
     int64_t since_mono_ms = node_now(g).mono_ms - duplicate_window_ms[action_kind(d)];
     int64_t since_wall_ms = node_now(g).wall_ms - duplicate_window_ms[action_kind(d)];
+    bool is_text = action_is(d, ACTION_NOTE) || action_is(d, ACTION_UPDATE);
 
     /* Another node may have reassigned the incident while this node was down. */
     if (action_is(d, ACTION_REASSIGNED) && node_config(g)->nodes_n > 1)
         since_mono_ms = max_i64(since_mono_ms, node_context(g)->started_mono_ms);
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (!action_is(d, ACTION_NOTE))
+        if (!is_text)
             since_mono_ms = max_i64(since_mono_ms, a->at_mono_ms - 1);
     }
 
@@ -103,7 +106,7 @@ find_duplicate(const struct global *g, const struct incident *i, const struct in
             strcmp(other->name, d->name) == 0 && other->urgent == d->urgent && !other->answered &&
             other->received_mono_ms > since_mono_ms && other->at_wall_ms > since_wall_ms)
             return other;
-        if (!action_is(d, ACTION_NOTE)) /* Another action came in between, so this is no retry. */
+        if (!is_text) /* Another action came in between, so this is no retry. */
             break;
     }
     return NULL;
@@ -142,15 +145,18 @@ bool action_record(struct global *g, struct incident *i, struct incident_action 
 
 /* ---- replication ---- */
 
-/* Writes the mirror body with the actions from index `first` on. The body includes the incident's
- * state, so that edges can expire the mirror once the incident is resolved. */
+/* Writes the mirror body with the attachment and the actions from index `first` on. The body
+ * includes the incident's state, so that edges can expire the mirror once the incident is resolved.
+ */
 static void write_body(struct json_writer *w, const struct incident *i, size_t first)
 {
     JSON_PUT(w, KV("state", i->facts.resolved ? STR("resolved") : STR("open")));
     if (i->facts.resolved)
         JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
     json_key_array(w, "deeds");
-    for (size_t n = first; n < i->facts.actions.n; n++) {
+    for (size_t n = 0; n < i->facts.actions.n; n++) {
+        if (n < first && &i->facts.actions.v[n] != attachment_of(&i->facts))
+            continue;
         json_open_object(w);
         JSON_PUT_FIELDS(w, fields, &i->facts.actions.v[n]);
         json_close_object(w);
@@ -278,11 +284,24 @@ bool action_is_stored(const struct global *g, const struct incident *i, struct s
 void actions_metrics(const struct global *g, struct metrics *m)
 {
     metrics_family(m, "tocsin_global_acts_total", "counter",
-                   "Total number of notes, manual escalations, responder requests and "
-                   "reassignments accepted by this node, by type.");
+                   "Total number of notes, manual escalations, responder requests, reassignments, "
+                   "attachments and updates accepted by this node, by type.");
     for (enum incident_action_kind k = 0; k < ACTION_KINDS; k++)
         metrics_labeled(m, "tocsin_global_acts_total", "what", action_kind_name(k),
                         state_of(g)->counts[k]);
+}
+
+void action_add_known_answers(const struct incident *i, struct incident_action *d)
+{
+    size_t at = strlen(d->acks);
+
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
+            at + ACTION_ACK_ID_N >= sizeof(d->acks) || request_knew_answer(d, a))
+            continue;
+        memcpy(d->acks + at, a->id, ACTION_ACK_ID_N);
+        at += ACTION_ACK_ID_N;
+    }
 }
 
 void action_set_position(const struct incident *i, struct incident_action *d)

@@ -1,6 +1,6 @@
 /* Records and replicates user actions on an incident, other than acknowledging and resolving. The
  * actions are adding a note (which edges on standby also accept), escalating to the next step,
- * adding a responder, and reassigning to another team or user.
+ * adding a responder, reassigning to another team or user, attaching, and sending an update.
  *
  * Any node can accept an action, and it is replicated to all nodes.
  *
@@ -37,6 +37,8 @@ uint64_t actions_next_number(struct global *g);
 bool action_record(struct global *g, struct incident *i, struct incident_action *d,
                    struct out *out);
 
+/* Appends the incident's active answers to `d->acks`. */
+void action_add_known_answers(const struct incident *i, struct incident_action *d);
 /* Copies the incident's current escalation position to the action. */
 void action_set_position(const struct incident *i, struct incident_action *d);
 /* Returns the timeline entry that describes the action. */

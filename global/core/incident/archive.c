@@ -132,7 +132,7 @@ static int64_t active_until_mono(const struct global *g, const struct incident *
 {
     if (!i->facts.resolved || has_firing_alarm(i))
         return TIME_NEVER;
-    if (!TAILQ_EMPTY(&i->pages))
+    if (!TAILQ_EMPTY(&i->pages) || i->outage.has_waiting_update)
         return node_now(g).mono_ms + MS_PER_S;
     return min_i64(incident_idle_since_mono(i), node_now(g).mono_ms) +
            node_config(g)->reopen_window_ms;

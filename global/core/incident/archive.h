@@ -1,7 +1,7 @@
 /* Keeps the cost of a message independent of the number of resolved incidents.
  *
- * An incident is active while it is open, can reopen, or has pages to send. After that it is
- * archived: it leaves the list of active incidents, and is indexed by everything that a late
+ * An incident is active while it is open, can reopen, or has pages or updates to send. After that
+ * it is archived: it leaves the list of active incidents, and is indexed by everything that a late
  * message can quote (archive_keys.h). Any change makes it active again, so the keys of an archived
  * incident are never stale. A search checks the active incidents and the matches for its keys. */
 #pragma once

@@ -30,7 +30,7 @@ static bool precedes_first_page(const struct incident *i)
         return false;
     /* R7: a request does not wait. */
     VEC_EACH (&i->facts.actions, const struct incident_action, d) {
-        if (!action_is(d, ACTION_NOTE))
+        if (!action_is(d, ACTION_NOTE) && !action_is(d, ACTION_UPDATE))
             return false;
     }
     return true;

@@ -86,6 +86,14 @@ struct incident_inhibition {
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 
+/* The timers for an attachment and for updates. They are neither stored nor replicated. */
+struct incident_outage {
+    int64_t cause_gone_mono_ms;  /* Since when the cause has not qualified as a cause, or 0. */
+    int64_t update_wall_ms;      /* The time of the newest update that is known to be sent. */
+    int64_t next_update_mono_ms; /* The next update waits until this time. */
+    bool has_waiting_update;
+};
+
 /* The fields after the facts are this node's own indexes, observations and timers. They are grouped
  * by the file that maintains them. */
 struct incident {
@@ -223,6 +231,9 @@ struct incident {
     int64_t mirrored_ack_timeout_ms;
     bool has_relayed;         /* The last mirror has an alert for a node that has lost its site. */
     struct standby_hold hold; /* The hold in the last mirror. */
+
+    /* ---- causes/ ---- */
+    struct incident_outage outage;
 
     /* ---- standby/journal_timeline.c ---- */
     struct {

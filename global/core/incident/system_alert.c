@@ -1,5 +1,6 @@
 #include "global/core/incident/system_alert.h"
 
+#include "common/base/text/search.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
 
@@ -26,6 +27,12 @@ bool system_alert_is_manual(const struct system_alert *s)
     return s != NULL && labels_are_manual(s->labels);
 }
 
+bool system_alert_is_outage(const struct system_alert *s)
+{
+    return s != NULL && !labels_are_manual(s->labels) &&
+           str_eq_c(labels_get(s->labels, STR("alertname")), OUTAGE_ALERTNAME);
+}
+
 bool system_alert_local(const struct system_alert *s)
 {
     return labels_get(s->labels, STR("node")).n > 0 && !system_alert_is_manual(s);
@@ -42,7 +49,7 @@ const struct team *system_alert_team(const struct global_config *c, struct label
     const struct team *t =
         names_team ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
 
-    if (str_eq_c(name, NOT_PAGED_ALERTNAME) && !labels_are_manual(labels))
+    if (STR_IS_ONE_OF(name, NOT_PAGED_ALERTNAME, OUTAGE_ALERTNAME) && !labels_are_manual(labels))
         return c->root;
     return t != NULL ? t : team_recipient_or_owner(c, labels);
 }

@@ -12,6 +12,7 @@
 #define EDIT_UNUSABLE_ALERTNAME "TocsinEditUnusable"
 #define NOT_PAGED_ALERTNAME "TocsinAlertNotPaged"
 #define MISSED_ALERTNAME "TocsinAlertsMissed"
+#define OUTAGE_ALERTNAME "TocsinOutageAcrossTeams"
 /* The rule names of the incidents of job heartbeats. */
 #define RULE_HEARTBEAT_MISSING "heartbeat-missing"
 #define RULE_JOB_FAILED "job-failed"
@@ -34,9 +35,12 @@ struct system_alert *system_alert_new(struct labels labels, struct str summary);
 void system_alert_free(struct system_alert *s);
 /* Returns whether the alert belongs to a manual incident. Returns false if `s` is NULL. */
 bool system_alert_is_manual(const struct system_alert *s);
+/* Returns whether the alert is TocsinOutageAcrossTeams. Returns false if `s` is NULL. */
+bool system_alert_is_outage(const struct system_alert *s);
 /* Returns whether the alert is local to this node, and therefore not replicated. */
 bool system_alert_local(const struct system_alert *s);
 /* Returns the team that owns a system alert. For TocsinNobodyOnCall, TocsinAlertsMissed, the alarms
  * about team files and a manual incident, that is the team named in the alert if it exists. For
- * TocsinAlertNotPaged, it is root. Otherwise it is the team that owns these labels. */
+ * TocsinAlertNotPaged and TocsinOutageAcrossTeams, it is root. Otherwise it is the team that owns
+ * these labels. */
 const struct team *system_alert_team(const struct global_config *c, struct labels labels);

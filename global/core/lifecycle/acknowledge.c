@@ -2,6 +2,7 @@
 
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/escalation/snooze.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/firings/digest_members.h"
@@ -146,29 +147,40 @@ void incident_acknowledge_external(struct global *g, struct incident *i,
     apply_new_ack(g, i, &a, f->comment, "service", out);
 }
 
-void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
-                     int64_t snooze_ms, struct answer_scope scope, struct out *out)
+const struct ack *incident_add_answer(struct global *g, struct incident *i,
+                                      const struct new_answer *answer, struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, node_name(g),
                                 node_context(g)->boot, actions_next_number(g));
     int64_t at_wall_ms = node_now(g).wall_ms;
+    struct str id;
     struct ack a;
 
     /* Order the answer after the last request, even if the clocks disagree. */
     if (actions_last_request(&i->facts) != NULL)
         at_wall_ms = max_i64(at_wall_ms, actions_last_request(&i->facts)->at_wall_ms);
     VEC_EACH (&i->facts.shared.acks, const struct ack, other) {
+        bool is_ordered = answer->snooze_ms > 0 || ack_is_attachment(other);
+
         /* A full list evicts its oldest ack, and the order of snoozes matters, so make this ack
          * the newest even if the clocks disagree. */
-        if (i->facts.shared.acks.n >= INCIDENT_ACKS_MAX || (snooze_ms > 0 && !other->revoked))
+        if (i->facts.shared.acks.n >= INCIDENT_ACKS_MAX || (is_ordered && !other->revoked))
             at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));
     }
     sha256_hex(text.p, text.n, hex);
-    a = ack_new((struct str){hex, 16}, user, at_wall_ms, comment);
-    a.snooze_ms = snooze_ms;
-    set_coverage(g, i, &a, scope, false);
-    apply_new_ack(g, i, &a, comment, "api", out);
+    id = str_sub(arena_fmt(out_arena(out), "%s%s", answer->id_prefix, hex), 0, ACTION_ACK_ID_N);
+    a = ack_new(id, answer->user, at_wall_ms, answer->comment);
+    a.snooze_ms = answer->snooze_ms;
+    set_coverage(g, i, &a, answer->scope, false);
+    apply_new_ack(g, i, &a, answer->comment, "api", out);
+    return ack_find(i, id);
+}
+
+void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
+                     int64_t snooze_ms, struct answer_scope scope, struct out *out)
+{
+    (void)incident_add_answer(g, i, &(struct new_answer){"", user, comment, snooze_ms, scope}, out);
 }
 
 void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,

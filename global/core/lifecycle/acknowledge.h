@@ -43,6 +43,17 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
  * incident_check_snooze_support first. */
 void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
                      int64_t snooze_ms, struct answer_scope scope, struct out *out);
+
+struct new_answer {
+    const char *id_prefix;
+    struct str user, comment;
+    int64_t snooze_ms;
+    struct answer_scope scope;
+};
+
+/* Works like incident_answer. Returns the recorded answer, or NULL if the list has rejected it. */
+const struct ack *incident_add_answer(struct global *g, struct incident *i,
+                                      const struct new_answer *answer, struct out *out);
 /* Fails if a node that may page for the incident would treat a snooze as a plain ack. */
 MUST_CHECK int incident_check_snooze_support(const struct global *g, const struct incident *i,
                                              struct err *err);

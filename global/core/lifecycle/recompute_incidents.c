@@ -184,6 +184,7 @@ static void review(struct global *g, struct incident *i, struct out *out)
 {
     suppressed_review(g, i, out);
     sender_acks_review(g, i, out);
+    node_events(g)->on_incident_review(g, i, out);
     incident_review_gaps(g, i, out);
     owner_review(g, i, out);
     reconcile(g, i, out);

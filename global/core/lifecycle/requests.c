@@ -170,8 +170,6 @@ static unsigned next_number(const struct global *g, unsigned last)
 static void prepare_request(const struct global *g, const struct incident *i,
                             struct incident_action *d)
 {
-    size_t at = 0;
-
     VEC_EACH (&i->facts.actions, const struct incident_action, other) {
         if (other->n > d->n)
             d->n = other->n;
@@ -179,13 +177,7 @@ static void prepare_request(const struct global *g, const struct incident *i,
     /* The policy sends the pages for an escalation and for a new team. */
     d->n =
         action_is(d, ACTION_RESPONDER) || action_target(d) == NAMES_USER ? next_number(g, d->n) : 0;
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
-            at + ACTION_ACK_ID_N >= sizeof(d->acks))
-            continue;
-        memcpy(d->acks + at, a->id, ACTION_ACK_ID_N);
-        at += ACTION_ACK_ID_N;
-    }
+    action_add_known_answers(i, d);
 }
 
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)

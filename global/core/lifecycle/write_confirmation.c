@@ -286,8 +286,10 @@ static bool is_replicated(const struct global *g, const struct incident *i)
         return true;
     if (who != PAGER_SELF)
         return false;
-    /* Only a manual incident needs no paging duty. Its mirror goes to every edge. */
-    if (duty_count(g) == 0 && !system_alert_is_manual(i->system))
+    /* A manual incident and the outage alarm need no paging duty. Their mirrors go to every edge.
+     */
+    if (duty_count(g) == 0 && !system_alert_is_manual(i->system) &&
+        !system_alert_is_outage(i->system))
         return false;
     if (!mirror_confirmed(g, incident_id(i)))
         return false;
@@ -422,11 +424,15 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 
 /* ---- requests that wait for the acknowledgements of a digest to be confirmed ---- */
 
+/* Each request for a confirmation is a packet, and a larger burst can overflow the socket buffer of
+ * the paging node. */
+#define ACKS_CHECKED_AHEAD 64
+
 struct acks_write {
     struct pending_write write; /* Must be the first member. */
     struct ack_counts counts;
     acks_answer_fn answer;
-    bool checked;    /* Each ack has been checked once, which asks the paging node if necessary. */
+    size_t checked;  /* So many acks have been checked, which asks the paging node if necessary. */
     bool in_transit; /* One of the settled acks is not confirmed. */
     size_t n, settled;         /* The first `settled` acks have an outcome. */
     struct incident_write v[]; /* These entries are not in the list of pending writes. */
@@ -437,10 +443,9 @@ static enum write_outcome acks_confirmed(struct global *g, struct pending_write 
 {
     struct acks_write *w = (struct acks_write *)write;
 
-    for (size_t n = 0; !w->checked && n < w->n; n++)
-        (void)ack_confirmed(g, &w->v[n].write, late, out);
-    w->checked = true;
     for (; w->settled < w->n; w->settled++) {
+        for (; w->checked < w->n && w->checked < w->settled + ACKS_CHECKED_AHEAD; w->checked++)
+            (void)ack_confirmed(g, &w->v[w->checked].write, late, out);
         enum write_outcome outcome = ack_confirmed(g, &w->v[w->settled].write, late, out);
 
         if (outcome == WRITE_WAITING)
@@ -465,12 +470,15 @@ static const struct pending_write_ops acks_request_ops = {.confirmed = acks_conf
 void acks_answer_later(struct global *g, uint64_t request_id, struct incident *const *v, size_t n,
                        struct str user, const struct ack_counts *counts, acks_answer_fn answer)
 {
-    struct acks_write *w = xcalloc(1, sizeof(*w) + n * sizeof(w->v[0]));
+    struct acks_write *w = xcalloc(1, sizeof(*w) + n * sizeof(w->v[0]) + counts->details.n + 1);
+    char *details = (char *)(w->v + n);
 
     w->write = (struct pending_write){.ops = &acks_request_ops,
                                       .request_id = request_id,
                                       .until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS};
     w->counts = *counts;
+    if (counts->details.n > 0)
+        w->counts.details.p = memcpy(details, counts->details.p, counts->details.n);
     w->answer = answer;
     w->n = n;
     /* Wait for the newest uncommitted ack, because transactions are committed in order. */

@@ -53,6 +53,7 @@ struct ack_counts {
     size_t unanswered_alerts; /* Alerts of these incidents that no answer covers. */
     uint64_t skipped; /* Incidents that were reassigned or have reopened since the digest. */
     char skipped_text[SKIPPED_NAMES_MAX * (SKIPPED_TITLE_MAX + 32)]; /* Names the first of them. */
+    struct str details; /* Further data for the response, which acks_answer_later copies. */
 };
 
 typedef void (*acks_answer_fn)(struct global *g, uint64_t request_id,

@@ -184,6 +184,10 @@ static const struct event_kind {
     {"escalated", "escalated", "", " escalated the incident to the next step"},
     {"responder", "responder added", "", " added a responder"},
     {"reassigned", "reassigned", "", " reassigned the incident", " to "},
+    {"attached", "attached", "", " attached the incident", " to "},
+    {"detached", "taken back", "", " took the incident back from its cause"},
+    {"cause", "marked as cause", "", " attached other incidents to this incident", ": "},
+    {"update", "update", "", " sent an update", ": "},
     {"note", "note", "", " added a note", ": "},
 };
 

@@ -3,6 +3,7 @@
 #include "common/base/json/json_output.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/model/notice.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/grouping.h"
@@ -157,6 +158,15 @@ static int by_id(const void *a, const void *b)
     return strcmp(x->incident->id, y->incident->id);
 }
 
+/* The list must be sorted by ID. `i` may be NULL. */
+static struct listed_incident *find_listed(const struct incident_listing *list,
+                                           const struct incident *i)
+{
+    const struct listed_incident key = {.incident = i};
+
+    return i != NULL ? bsearch(&key, list->v, list->n, sizeof(key), by_id) : NULL;
+}
+
 /* Assigns each inhibited incident to the first of its sources that is in the list. Sorts the list
  * by ID. */
 static void find_sources(struct incident_listing *list)
@@ -170,8 +180,7 @@ static void find_sources(struct incident_listing *list)
         inhibition_sources(list->v[n].incident, &sources);
         pairs += sources.n;
         for (size_t k = 0; k < sources.n && list->v[n].source == NULL; k++) {
-            struct listed_incident key = {.incident = sources.v[k].entry->incident};
-            struct listed_incident *source = bsearch(&key, list->v, list->n, sizeof(key), by_id);
+            struct listed_incident *source = find_listed(list, sources.v[k].entry->incident);
 
             if (source == NULL)
                 continue;
@@ -179,6 +188,44 @@ static void find_sources(struct incident_listing *list)
             list->v[n].source = source->incident;
         }
         VEC_CLEAR(&sources);
+    }
+}
+
+/* Returns the row of the incident's cause, or NULL if the incident needs a row of its own. */
+static struct listed_incident *cause_row(const struct global *g,
+                                         const struct incident_listing *list,
+                                         const struct listed_incident *e)
+{
+    const struct incident_action *d = attachment_of(&e->incident->facts);
+    struct listed_incident *cause;
+
+    if (d == NULL || e->group == GROUP_UNACKNOWLEDGED || incident_has_open_request(e->incident))
+        return NULL;
+    cause = find_listed(list, incident_get(g, str_from(d->name)));
+    if (cause == NULL || cause->source != NULL || attachment_of(&cause->incident->facts) != NULL)
+        return NULL;
+    return cause->group != GROUP_RESOLVED || e->group == GROUP_RESOLVED ? cause : NULL;
+}
+
+/* Folds attached incidents under their cause, together with the incidents that they inhibit. */
+static void find_causes(const struct global *g, struct incident_listing *list)
+{
+    VEC_EACH (list, struct listed_incident, e) {
+        struct listed_incident *cause = e->source == NULL ? cause_row(g, list, e) : NULL;
+
+        if (cause == NULL)
+            continue;
+        e->source = cause->incident;
+        cause->folded += 1 + e->folded;
+        cause->attached++;
+        list->attached++;
+        e->folded = 0;
+    }
+    VEC_EACH (list, struct listed_incident, e) {
+        const struct listed_incident *source = find_listed(list, e->source);
+
+        if (source != NULL && source->folded == 0)
+            e->source = source->source;
     }
 }
 
@@ -236,7 +283,7 @@ struct incident_listing incident_list_build(const struct global *g, const struct
 {
     struct incident_listing list = {
         .v = ARENA_ARRAY(a, struct listed_incident, incident_count(g) + 1)};
-    bool folds = (q->fold || q->folded_under.n > 0) && inhibited_count(g) > 0;
+    bool has_attached = false, folds;
     struct buf text CLEARED = BUF_EMPTY;
 
     for (const struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
@@ -244,6 +291,7 @@ struct incident_listing incident_list_build(const struct global *g, const struct
 
         if (!matches(g, i, q, user, &text))
             continue;
+        has_attached = has_attached || attachment_of(&i->facts) != NULL;
         entry.group = group_of(g, i);
         incident_counts_add(&list.counts, incident_state(i), entry.group);
         if (q->by_priority && !i->facts.resolved) {
@@ -255,11 +303,16 @@ struct incident_listing incident_list_build(const struct global *g, const struct
             list.v[list.n++] = entry;
     }
     list.matching = list.n;
+    folds = (q->fold || q->folded_under.n > 0) && (has_attached || inhibited_count(g) > 0);
     if (folds)
         find_sources(&list);
+    if (folds && has_attached)
+        find_causes(g, &list);
     keep_level(&list, q->folded_under);
-    if (q->folded_under.n > 0)
+    if (q->folded_under.n > 0) {
         list.matching = list.n;
+        list.attached = 0;
+    }
     if (q->by_priority || folds)
         qsort(list.v, list.n, sizeof(*list.v), q->by_priority ? by_priority : by_position);
     return list;

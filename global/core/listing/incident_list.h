@@ -8,7 +8,8 @@ struct incident;
 
 struct listed_incident {
     const struct incident *incident;
-    uint64_t folded; /* Number of inhibited incidents that are folded under this one. */
+    uint64_t folded;   /* Number of incidents that are folded under this one. */
+    uint64_t attached; /* Those among them that are attached to it. The others are inhibited. */
     enum incident_group group;
 
     /* Private to incident_list.c. */
@@ -22,6 +23,7 @@ struct incident_listing {
     struct listed_incident *v; /* Ignores the query's offset and limit. */
     size_t n;
     uint64_t matching;             /* Includes the folded incidents. */
+    uint64_t attached;             /* Number of incidents that are folded under their cause. */
     struct incident_counts counts; /* Ignores the query's state. */
 };
 

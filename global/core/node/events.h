@@ -132,6 +132,11 @@ struct global_events {
      * changed the incident or postponed the step. */
     bool (*standby_acknowledge)(struct global *g, struct incident *i, struct out *out);
 
+    /* ---- from lifecycle/ ---- */
+
+    /* An incident has changed, and is about to be reconciled. The callback may end its answers. */
+    void (*on_incident_review)(struct global *g, struct incident *i, struct out *out);
+
     /* ---- from preview/ ---- */
 
     /* Creates the second engine that a simulation needs. */

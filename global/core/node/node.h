@@ -119,6 +119,9 @@ struct node_modules {
     struct retention *retention;
     struct owners *owners;
 
+    /* causes/ */
+    struct cause_watch *cause_watch;
+
     /* standby/ */
     struct standby_timeline *standby_timeline;
 

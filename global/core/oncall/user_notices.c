@@ -225,10 +225,10 @@ static void send_to(struct global *g, const struct user_notice_content *t, const
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out)
 {
-    const struct receiver *to = t->is_urgent ? urgent_receiver(p) : user_notice_receiver(p);
+    const struct receiver *to = t->receiver;
 
-    if (t->receiver != NULL)
-        to = t->receiver;
+    if (to == NULL)
+        to = t->is_urgent ? urgent_receiver(p) : user_notice_receiver(p);
     if (to != NULL)
         send_to(g, t, p, to, out);
 }

@@ -70,7 +70,7 @@ struct str user_notice_schedule_url(const struct global *g, struct str schedule,
 /* Returns the person's least intrusive receiver, or NULL if all their receivers would keep the
  * notice open as a page or make a call. */
 const struct receiver *user_notice_receiver(const struct person *p);
-/* Sends a notice to the person `p` from this node. */
+/* Sends a notice to the person `p` from this node. `p` may be NULL if `t` has a receiver. */
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
                       struct out *out);
 /* Sends a notice to a shared receiver, unless that would make a call or stay open as a page. */

@@ -84,6 +84,34 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     return any;
 }
 
+void incident_expire_acks(struct global *g, struct incident *i, uint64_t acks, struct str who,
+                          const char *why, struct out *out)
+{
+    struct answer_end end = answer_end_of(i, who, why);
+    size_t uncovered = i->facts.shared.new_alerts.n;
+    const struct ack *newest = NULL;
+
+    if (end.had_stopped_run)
+        facts_cancel_pending_pages(&i->facts);
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if (a->revoked || (acks & ack_bit(&i->facts.shared.acks, a)) == 0)
+            continue;
+        facts_end_answer(&i->facts, a);
+        if (newest == NULL || ack_cmp(a, newest) > 0) {
+            newest = a;
+            end.key = str_from(a->id);
+        }
+    }
+    report_answer_end(g, i, &end, out);
+    if (incident_has_ack(i) && i->facts.shared.new_alerts.n == uncovered &&
+        !answers_leave_no_run(&i->facts.shared, end.had_stopped_run))
+        return;
+    /* Leave the run that a lasting answer has ended, or the firings would wait like new ones. */
+    if (incident_acked(i))
+        incident_reset_position(g, i, true, out);
+    incident_restart_run(g, i, STR_EMPTY);
+}
+
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out)
 {
     const struct ack *a = ack_find(i, id);

@@ -28,6 +28,10 @@ void incident_start_timers(const struct global *g, struct incident *i);
 bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct str prefix,
                                   int64_t before_wall_ms, struct str who, const char *why,
                                   struct out *out);
+/* Revokes a set of answers (see ack_bit). As after a snooze, a new run begins for the firings that
+ * are left without an answer. */
+void incident_expire_acks(struct global *g, struct incident *i, uint64_t acks, struct str who,
+                          const char *why, struct out *out);
 /* Revokes an acknowledgement that could not be written to the database. The incident continues as
  * if the acknowledgement had never been given. */
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out);

@@ -1,6 +1,7 @@
 #include "global/core/paging/followups.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
@@ -594,6 +595,17 @@ static const struct dedup *still_firing_as(const struct global *g, const struct 
                : NULL;
 }
 
+/* One update announces all attached incidents. A page that stays open or is updated in place still
+ * needs its own follow-up. */
+static bool is_replaced_by_update(const struct followup_message *m)
+{
+    const struct ack *a = ack_list_last(&m->incident->facts.shared.acks);
+
+    if (m->event != NOTICE_ACKNOWLEDGED || m->to->key[0] != '\0' || m->to->self_repeating)
+        return false;
+    return a != NULL && ack_is_from_attaching(a);
+}
+
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
 {
     struct followup_message *m = message_of(outgoing);
@@ -612,7 +624,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
         give_up(g, m, STR("the receiver was removed from the configuration"), out);
         return TIME_NEVER;
     }
-    if (!notice_is_wanted(to, m->event) ||
+    if (!notice_is_wanted(to, m->event) || is_replaced_by_update(m) ||
         (next != NULL && next->last != m->incident &&
          sent_page_find(&next->last->facts.paged, m->to->target, m->to->integration, "") != NULL)) {
         finish(g, m, out);

@@ -57,6 +57,34 @@ static int select_by_id(const struct global *g, const struct http_params *params
     return 0;
 }
 
+static bool was_attached_to_any(const struct incident *i, const struct selected *causes, size_t n)
+{
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
+        for (size_t k = 0; k < n && action_is(d, ACTION_ATTACHED); k++) {
+            if (strcmp(d->name, causes[k].incident->id) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the incidents that have been attached to the selected ones, even if they were released. */
+static void select_symptoms(const struct global *g, struct selection *s, struct postmortem *p)
+{
+    size_t causes_n = s->n, left_out = 0;
+    struct err full;
+
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i))
+        left_out += was_attached_to_any(i, s->v, causes_n) && select_incident(s, i, &full) < 0;
+    if (left_out > 0)
+        postmortem_add_gap(
+            p, "incidents_truncated",
+            arena_fmt(
+                p->request->arena,
+                "A postmortem has at most %d incidents, so it omits %zu of the attached incidents.",
+                POSTMORTEM_INCIDENTS_MAX, left_out));
+}
+
 /* The root team also stands for the teams that have been removed. */
 static bool is_in_teams(const struct global_config *c, struct str name, const struct str *teams,
                         size_t n)
@@ -199,6 +227,7 @@ int postmortem_select(const struct global *g, struct str query, struct report_re
     p->as_markdown = format.n > 0 && str_eq_c(format, "markdown");
     p->teams = team_names(&params, request->arena);
     if (by_id) {
+        select_symptoms(g, &s, p);
         request->since_wall_ms = 0;
         request->until_wall_ms = TIME_NEVER;
     } else if (request->since_wall_ms < request->now_wall_ms - incidents_retention_ms(g)) {

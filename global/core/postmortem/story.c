@@ -1,6 +1,7 @@
 /* Chooses the key events of a postmortem, and writes its summary. */
 #include "common/base/arrays.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "global/core/postmortem/postmortem.h"
 
 static const struct postmortem_event *first_of(const struct postmortem *p,
@@ -57,6 +58,8 @@ static bool is_paging_problem(const struct postmortem_event *e)
 
 static bool is_turning_point(const struct postmortem_event *e)
 {
+    if (str_eq_c(e->what, "unacknowledged"))
+        return str_eq_c(e->who, ATTACHMENT_ACTOR);
     return e->kind == POSTMORTEM_NOTE || e->kind == POSTMORTEM_REQUEST ||
            e->kind == POSTMORTEM_SITE;
 }

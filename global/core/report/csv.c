@@ -7,7 +7,7 @@
 #define TOTALS \
     "incidents high_urgency low_urgency acknowledged resolved escalated pages night_pages " \
     "wakeups time_to_acknowledge.median time_to_acknowledge.p90 time_to_resolve.median " \
-    "time_to_resolve.p90" MESSAGES
+    "time_to_resolve.p90" MESSAGES " attached"
 
 static const struct csv_table {
     const char *name;

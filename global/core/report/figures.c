@@ -135,6 +135,7 @@ static void count_incident(struct calculation *c, const struct incident_summary 
         rows[n]->incidents++;
         rows[n]->low_urgency += s->low_urgency;
         rows[n]->escalated += s->escalated;
+        rows[n]->attached += s->attached;
         for (size_t d = 0; d < REPORT_DURATIONS; d++)
             rows[n]->durations[d].count += ends_wall_ms[d] != 0;
     }

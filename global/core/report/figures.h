@@ -20,7 +20,7 @@ struct report_row {
     struct str team;       /* For an alert. */
     struct str time_zone;  /* For a person. */
     int64_t start_wall_ms; /* For an interval. */
-    uint64_t incidents, low_urgency, escalated, acknowledged;
+    uint64_t incidents, low_urgency, escalated, attached, acknowledged;
     uint64_t flaps; /* For an alert. */
     uint64_t pages, night_pages, wake_ups;
     uint64_t messages, night_messages, paged_incidents, night_incidents;

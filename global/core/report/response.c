@@ -33,11 +33,12 @@ static void put_paging(struct json_writer *w, const struct report_row *row)
 
 static void put_totals(struct json_writer *w, const struct report_row *row)
 {
-    JSON_PUT(
-        w, KV("incidents", row->incidents), KV("high_urgency", row->incidents - row->low_urgency),
-        KV("low_urgency", row->low_urgency),
-        KV("acknowledged", row->durations[TIME_TO_ACKNOWLEDGE].count),
-        KV("resolved", row->durations[TIME_TO_RESOLVE].count), KV("escalated", row->escalated));
+    JSON_PUT(w, KV("incidents", row->incidents),
+             KV("high_urgency", row->incidents - row->low_urgency),
+             KV("low_urgency", row->low_urgency),
+             KV("acknowledged", row->durations[TIME_TO_ACKNOWLEDGE].count),
+             KV("resolved", row->durations[TIME_TO_RESOLVE].count), KV("escalated", row->escalated),
+             KV("attached", row->attached));
     put_paging(w, row);
     put_durations(w, row);
 }

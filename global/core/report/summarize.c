@@ -287,6 +287,8 @@ bool incident_summarize(const struct global *g, const struct incident *i, struct
                                   .resolved_wall_ms = i->facts.resolved ? resolved_at(i, &all) : 0,
                                   .escalated = has_escalated(i, &all),
                                   .truncated = all.left_out > 0};
+    VEC_EACH (&all, const struct gathered_entry, e)
+        ret->attached |= is_a(e, "attached");
     set_acknowledged(i, &all, ret);
     add_pages(&all, a, ret);
     set_urgency(i, ret);

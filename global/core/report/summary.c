@@ -17,6 +17,7 @@ static const struct json_field fields[] = {
     FIELD("resolved_ms", resolved_wall_ms, .optional = true),
     FIELD("low_urgency", low_urgency, .optional = true),
     FIELD("escalated", escalated, .optional = true),
+    FIELD("attached", attached, .optional = true),
     FIELD("truncated", truncated, .optional = true),
 };
 

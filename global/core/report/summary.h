@@ -25,6 +25,7 @@ struct incident_summary {
     int64_t opened_wall_ms;
     int64_t acknowledged_wall_ms, resolved_wall_ms; /* 0 if that has not happened. */
     bool low_urgency, escalated;
+    bool attached;              /* The incident has been attached to a cause. */
     bool truncated;             /* The timeline has lost entries, so pages may be missing. */
     struct summary_page *pages; /* Sorted by time. */
     size_t pages_n;

@@ -111,14 +111,16 @@ static int64_t outlived_ack_wall_ms(const struct incident *i)
 }
 
 /* Returns whether an escalation from this message would still be in the incident's list of actions.
- * A full list evicts the oldest action that requests no responders. */
+ * A full list evicts the oldest action that is neither a request for responders nor an attachment.
+ */
 static bool would_remember_escalation(const struct incident *i, const struct button_token *t)
 {
     size_t n = 0;
 
     if (i->facts.actions.n < INCIDENT_ACTIONS_MAX)
         return true;
-    while (n + 1 < i->facts.actions.n && i->facts.actions.v[n].n > 0)
+    while (n + 1 < i->facts.actions.n &&
+           (i->facts.actions.v[n].n > 0 || action_is(&i->facts.actions.v[n], ACTION_ATTACHED)))
         n++;
     return i->facts.actions.v[n].at_wall_ms < t->sent_wall_ms;
 }

@@ -45,7 +45,7 @@ SILENCE = {"matchers": [{"name": "team", "value": "storage", "isRegex": False}, 
            "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2099-01-01T00:00:00Z", "createdBy": "someone", "comment": "test"}
 # The request bodies and queries, by the end of the path.
 BODIES = {"/v1/incidents": {"title": "Manual", "team": "network", "idempotency_key": "once"}, "/snooze": {"duration": "1h"},
-          "/note": {"comment": "test"}, "/senders/resolve": {"sender": "tool", "all": True},
+          "/note": {"comment": "test"}, "/update": {"comment": "test"}, "/senders/resolve": {"sender": "tool", "all": True},
           "/resolve": {"force": True}, "/reassign": {"team": "office"}, "/responders": {"user": "bob"},
           "/silences": SILENCE, "/preview": SILENCE, "/simulate": {"labels": {"team": "storage"}},
           "/v2/alerts": [{"labels": {"alertname": "Probe"}}]}

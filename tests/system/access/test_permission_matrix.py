@@ -21,7 +21,7 @@ ACTIVITIES = {
     "own login": r"GET /api/tocsin/v1/login|(POST|DELETE) .*/session",
     "read": r"GET /api/(tocsin/)?v[12]/(incidents|heartbeats|oncall|schedules.*|shifts|silence.*|sites|team-files|teams|alerts.*|status"
             r"|teams/.*|team-tree|incident-counts|me|receivers|labels|node|targets|files|history|report|postmortem|openapi.json)"
-            r"|GET /api/v1/(standby|full-names|users|users/[^/]*|users/.*/profile)"
+            r"|GET /api/v1/(incidents/.*/related|standby|full-names|users|users/[^/]*|users/.*/profile)"
             r"|GET .*/(senders/alerts|overrides|substitutes|test-page)|.*/GetStatus|POST .*/(simulate|test-page.*)|.*/tests/.*",
     "read incident": rf"GET {INCIDENT}|GET /api/v1/digests/.*",
     "read metrics": r"GET /metrics",
@@ -31,9 +31,9 @@ ACTIVITIES = {
     "read Alice's calendar": r"GET /api/v1/users/.*/calendar",
     "verify Alice's contact": r"POST .*/contact-code",
     "help by link": rf"POST {INCIDENT}/(ack|snooze|note|escalate)|POST /api/v1/digests/.*/ack",
-    "help": rf"POST {INCIDENT}/(unack|responders)|POST /api/v1/incidents/acts",
+    "help": rf"POST {INCIDENT}/(unack|responders|update)|POST /api/v1/incidents/acts",
     "link only": r"\w+ /act/api/.*",
-    "cause a page": r"POST /api/v1/incidents|POST .*/standby/drill.*|DELETE /api/v2/silence/.*",
+    "cause a page": r"POST /api/v1/incidents(/.*/attach)?|POST .*/standby/drill.*|DELETE /api/v2/silence/.*",
     "send alerts": r"POST /api/v2/alerts",
     "send events with a key": r"\w+ /(v2|generic|integration|webhooks)/.*|\w+ /api/v1/sms",
     "send heartbeats": r"POST /api/v1/heartbeats/.*",
@@ -104,6 +104,7 @@ OTHER_STATUSES = {
     r".*/receivers/retest": {400},  # The request names no integration.
     r"DELETE /api/v1/edits/.*": {404},  # A node without roles has no edits.
     r".*/contact-code": {400},  # The request names no contact.
+    r".*/attach": {400},  # The request lists no incidents.
     r".*/ntfy": {400},  # The request has no token.
     r".*/test-page": {404, 429},  # Only users have contact methods, and they can test them once a minute.
     r".*/test-page/confirm": {400, 404},  # The request has no valid code.

@@ -2,13 +2,15 @@
 #include "common/core/escalation/facts/internal.h"
 
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 
 const char *action_kind_name(enum incident_action_kind kind)
 {
-    static const char *const names[ACTION_KINDS] = {[ACTION_NOTE] = "note",
-                                                    [ACTION_ESCALATED] = "escalated",
-                                                    [ACTION_RESPONDER] = "responder",
-                                                    [ACTION_REASSIGNED] = "reassigned"};
+    static const char *const names[ACTION_KINDS] = {
+        [ACTION_NOTE] = "note",           [ACTION_ESCALATED] = "escalated",
+        [ACTION_RESPONDER] = "responder", [ACTION_REASSIGNED] = "reassigned",
+        [ACTION_ATTACHED] = "attached",   [ACTION_CAUSE] = "cause",
+        [ACTION_UPDATE] = "update"};
 
     return names[kind];
 }
@@ -16,6 +18,11 @@ const char *action_kind_name(enum incident_action_kind kind)
 bool action_is(const struct incident_action *d, enum incident_action_kind kind)
 {
     return strcmp(d->what, action_kind_name(kind)) == 0;
+}
+
+bool action_is_update(const struct incident_action *d)
+{
+    return action_is(d, ACTION_UPDATE) || action_is(d, ACTION_CAUSE);
 }
 
 enum incident_action_kind action_kind(const struct incident_action *d)
@@ -54,14 +61,16 @@ static int compare(const struct incident_action *a, const struct incident_action
 }
 
 /* Returns the index of the action to evict. It prefers the oldest action that pages no one, because
- * evicting a request for responders would also cancel its pages. */
+ * evicting a request for responders would also cancel its pages. An active attachment always stays.
+ */
 static size_t eviction_index(const struct incident_facts *f)
 {
     for (size_t n = 0; n < f->actions.n; n++) {
-        if (f->actions.v[n].n == 0 && !f->actions.v[n].urgent)
+        if (f->actions.v[n].n == 0 && !f->actions.v[n].urgent &&
+            !action_is_attachment(f, &f->actions.v[n]))
             return n;
     }
-    return 0;
+    return action_is_attachment(f, &f->actions.v[0]) ? 1 : 0;
 }
 
 /* Inserts the action in time order. Returns false if it is already in the list, or if the list is
@@ -77,7 +86,7 @@ static bool insert(struct incident_facts *f, const struct incident_action *d)
     if (f->actions.n >= INCIDENT_ACTIONS_MAX) {
         size_t victim = eviction_index(f);
 
-        if (at <= victim && d->n == 0)
+        if (at <= victim && d->n == 0 && !action_is_attachment(f, d))
             return false;
         VEC_REMOVE(&f->actions, victim);
         at -= victim < at;

@@ -24,6 +24,9 @@ enum incident_action_kind {
     ACTION_ESCALATED,
     ACTION_RESPONDER,
     ACTION_REASSIGNED,
+    ACTION_ATTACHED, /* See attachments.h. */
+    ACTION_CAUSE,    /* An update that announces newly attached incidents. */
+    ACTION_UPDATE,
     ACTION_KINDS
 };
 
@@ -67,6 +70,8 @@ const char *action_kind_name(enum incident_action_kind kind);
 /* Returns ACTION_KINDS for a kind that only a newer version knows. */
 enum incident_action_kind action_kind(const struct incident_action *d);
 bool action_is(const struct incident_action *d, enum incident_action_kind kind);
+/* Returns whether the action is sent to the people who were paged. */
+bool action_is_update(const struct incident_action *d);
 enum action_target action_target(const struct incident_action *d);
 const struct incident_action *action_find(const struct incident_facts *f, struct str id);
 

@@ -130,6 +130,7 @@ static const struct kind_row {
     {"shift or handover", &user_notice_kind, .topic = USER_NOTICE_ON_CALL},
     {"no answer", &user_notice_kind, .topic = USER_NOTICE_NO_ANSWER},
     {"standby acknowledgement", &user_notice_kind, .topic = USER_NOTICE_STANDBY},
+    {"update", &user_notice_kind, .topic = USER_NOTICE_UPDATE},
 };
 
 static bool is_about_incident(const struct kind_row *k)

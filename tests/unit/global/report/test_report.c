@@ -219,9 +219,9 @@ static void a_digest_is_one_message(void **state UNUSED)
                     "user,time_zone,pages,night_pages,wakeups,acknowledged,on_call_hours,messages,"
                     "night_messages,paged_incidents,night_incidents\r\n"
                     "\"bob\",\"UTC\",214,142,1,0,24,7,4,72,71\r\n");
-    assert_contains(report("summary"), ",7,4,72,71\r\n");
-    assert_contains(report("teams"), ",7,4,37,36\r\n\"disks\"");
-    assert_contains(report("teams"), ",3,2,35,35\r\n");
+    assert_contains(report("summary"), ",7,4,72,71,0\r\n");
+    assert_contains(report("teams"), ",7,4,37,36,0\r\n\"disks\"");
+    assert_contains(report("teams"), ",3,2,35,35,0\r\n");
 }
 
 static void intervals_follow_the_local_calendar(void **state UNUSED)
