@@ -1,6 +1,7 @@
 /* Entry point of tocsinctl, the command-line tool for edges, the global tier and Alertmanager. */
 #include "common/cli/backtest/command.h"
 #include "common/cli/editors/editor.h"
+#include "common/cli/incidents/causes.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/daemon/version.h"
 
@@ -17,6 +18,7 @@ static const struct cli_table *const tables[] = {
     &cli_incidents,
     &cli_incident_create,
     &cli_incident_actions,
+    &cli_incident_causes,
     &cli_incident_pages,
     &cli_status,
     &cli_sites_and_teams,

@@ -89,6 +89,8 @@ static void print_summary(const struct json_view *report)
     table_print_line(stdout, "Acknowledged:         %s", cell(s, "acknowledged"));
     table_print_line(stdout, "Resolved:             %s", cell(s, "resolved"));
     table_print_line(stdout, "Escalated:            %s", cell(s, "escalated"));
+    if (json_view_find(s, STR("attached")) != NULL)
+        table_print_line(stdout, "Attached to a cause:  %s", cell(s, "attached"));
     table_print_line(stdout, "Incidents that paged: %s (%s at night)", cell(s, "paged_incidents"),
                      cell(s, "night_incidents"));
     table_print_line(stdout, "Messages:             %s (%s at night)", cell(s, "messages"),

@@ -256,6 +256,9 @@ void init_global_yml(struct buf *b, const struct plan *p)
                    "# The first page waits this long for other sites to report the same failure.\n"
                    "# Use Prometheus's evaluation interval plus 5 seconds.\n"
                    "group_wait: 35s\n"));
+    buf_add_str(b, STR("\n"
+                       "# Page the root team if 3 teams are paged at one site within 5 minutes.\n"
+                       "outage_alarm: {enabled: true}\n"));
     buf_add_fmt(b,
                 "\n"
                 "# Receivers deliver the pages. They use the same syntax as in Alertmanager.\n"
