@@ -83,6 +83,7 @@ def global_views(world: World) -> Iterator[View]:
         yield View(f"incident-{action}-dialog", incident("DiskFull"), (f"#{action}",))
     yield View("incident-acknowledged", incident("CheckoutErrors"), variant=True)
     yield View("incident-inhibiting", incident("RackDown"))
+    yield View("incident-attach-dialog", incident("DiskFull"), ("#attach",))
     yield View("incident-inhibited", incident("NodeNotReady"), variant=True)
     yield View("incident-silenced", incident("BgpSessionDown"))
     yield View("incident-snoozed", incident("RaidDegraded"), variant=True)

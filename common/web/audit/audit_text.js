@@ -12,6 +12,8 @@ export const ACTION_GROUPS = [
     "incident.escalate": "Escalate incident",
     "incident.reassign": "Reassign incident",
     "incident.add_responder": "Add responder",
+    "incident.attach": "Attach incidents",
+    "incident.update": "Send update",
     "incident.bulk": "Bulk action",
   }],
   ["silence", "Silences", { "silence.save": "Create or edit silence", "silence.expire": "Expire silence" }],

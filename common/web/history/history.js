@@ -48,6 +48,10 @@ const EVENTS = {
   escalated: "Escalated",
   responder: "Responder added",
   reassigned: "Reassigned",
+  attached: "Attached",
+  detached: "Taken back",
+  cause: "Marked as the cause",
+  update: "Update",
   step: "Escalation step started",
   nobody: "No one to page",
   exhausted: "Escalation ended",
@@ -60,7 +64,7 @@ const EVENTS = {
 };
 
 // The API names these settings as the user when they cause an action.
-const AUTOMATIC_ACTORS = ["ack_timeout", "reload", "reopen_window", "snooze"];
+const AUTOMATIC_ACTORS = ["ack_timeout", "attachment", "reload", "reopen_window", "snooze"];
 
 // tocsinctl uses the same texts (global/core/listing/event_text.c).
 const PAGE_REASONS = {

@@ -2,6 +2,7 @@
 import { icon } from "../lib/icons.js";
 import { actionForm, expireOutcome, isOutcomePending, outcomeMessage } from "./incident_actions.js";
 import { escalationPath, failedPages } from "./incident_path.js";
+import { causeNotice, relatedPanels } from "./incident_related.js";
 import { timeline } from "./incident_timeline.js";
 import { members, summaryBelow } from "./members.js";
 import { displayName } from "../lib/names.js";
@@ -26,6 +27,7 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
  *   opened_at: string, resolved_at?: string, acked_by?: string, new_alerts?: number, next_step_at?: string, next?: string[], escalates_to?: string,
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
+ *   attached_to?: string, cause_title?: string, release_at?: string, related_incidents?: number, attached_incidents?: number,
  *   inhibited_by?: Related[], inhibits?: Related[], inhibits_left_out?: number,
  *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, viewed?: string, called?: boolean, may_return?: boolean,
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
@@ -132,7 +134,7 @@ function statusText(i) {
   const next = (step ? [...new Set(step.pages.map(p => p.user ? displayName(p.user) : p.receiver))] : i.next || []).join(", ") || "the next step";
   if (i.called) return "You have been asked to respond. You will be paged until you acknowledge.";
   const called = (i.responders || []).filter(r => r.waits).map(r => r.whom === "user" ? displayName(r.name) : r.name).join(", ");
-  const timeout = i.snoozed_until ? `Paging resumes in ${timeDistance(i.snoozed_until)}.`
+  const timeout = i.snoozed_until ? `Paging resumes in ${timeDistance(i.snoozed_until)}${i.attached_to ? " at the latest" : ""}.`
     : ackEnds ? `The acknowledgement times out in ${timeDistance(ackEnds)}.` : afterAckText(i);
   if (i.state === "acknowledged" && !i.new_alerts) return `Acknowledged by ${displayName(i.acked_by || "")}. ${called ? `Waiting for a response from ${called}.` : timeout}`;
   const again = i.new_alerts ? `${count(i.new_alerts, "new alert")} since the acknowledgement. ` : "";
@@ -185,8 +187,9 @@ function header(i) {
 function response(i, runAction) {
   const you = i.by_link ? [`You are responding as ${i.you}, using the link from your page. `, element("a", { href: `${home}#/incidents` }, "Log in"), " for full access."]
     : [i.you ? `You are responding as ${i.you}.` : "", edge ? " During standby, an edge cannot resolve, escalate or reassign an incident." : ""];
-  // The notice must not push the Acknowledge button off the first screen of a phone.
-  const actions = i.state === "triggered" ? [actionForm(i, runAction), ...outageNotice(i)] : [...outageNotice(i), actionForm(i, runAction)];
+  // The notices must not push the Acknowledge button off the first screen of a phone.
+  const notices = [...outageNotice(i), ...causeNotice(i)];
+  const actions = i.state === "triggered" ? [actionForm(i, runAction), ...notices] : [...notices, actionForm(i, runAction)];
   return element("div", { class: "card incident-response", id: "response", "data-state": i.suppressed ? "suppressed" : i.state },
     element("p", { id: "status" }, statusText(i)), ...outcomeMessage(), ...actions, element("small", { id: "responding" }, ...you));
 }
@@ -236,6 +239,7 @@ export async function incident(id, runAction) {
   const body = await callApi(`api/v1/incidents/${encodeURIComponent(id)}`);
   /** @type {Incident} */
   const i = { ...body.incident, ...body, id }; // An edge nests most fields under `incident`.
+  const related = await relatedPanels({ ...i, id: body.id });
   i.timeline?.forEach(nameStandbyUser);
   expireOutcome(i);
   const failed = i.state === "resolved" ? [] : failedPages(i);
@@ -246,7 +250,7 @@ export async function incident(id, runAction) {
     element("div", { class: "incident-columns", id: "columns" },
       element("div", {}, ...inhibitionPanel("Inhibited by", i.inhibited_by),
         ...members(i.members.filter(m => !m.duplicate), i.alerts_left_out ?? i.members_left_out), ...inhibitionPanel("Inhibits", i.inhibits, i.inhibits_left_out),
-        ...hostAlerts(i)),
+        ...related, ...hostAlerts(i)),
       element("div", { class: "incident-side" }, panel("Escalation path", [escalationPath(i)])),
       element("div", {}, ...(i.timeline?.length ? [panel("Timeline", [timeline(i.timeline, i.timeline_left_out)], ...history)] : [])))];
 }

@@ -66,6 +66,15 @@ export function isOutcomePending() {
   return !!lastOutcome?.pending;
 }
 
+/**
+ * Shows the result of a dialog that has sent its own request.
+ * @param {Outcome} result
+ */
+export function showOutcome(result) {
+  lastOutcome = result;
+  focusesOutcome = true;
+}
+
 export function forgetOutcome() {
   lastOutcome = undefined;
 }
@@ -236,7 +245,8 @@ export function actionForm(i, runAction) {
     if (note.reportValidity()) act(i, "note", runAction);
   });
   const buttons = [
-    (owed || i.may_return || (open && i.acked_by !== i.you)) && action("ack", owed || !open ? "Acknowledge" : "Also acknowledge", "eye", undefined, "y"),
+    (owed || i.may_return || (open && (i.acked_by !== i.you || !!i.attached_to)))
+      && action("ack", owed || !open ? "Acknowledge" : i.attached_to ? "Take back" : "Also acknowledge", "eye", undefined, "y"),
     loggedIn && !edge && action("resolve", "Resolve", "check"),
     (open || i.may_return) && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
     open && !edge && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),

@@ -1,5 +1,6 @@
 /* The selection in the incident list, and the actions on the selected incidents. */
 import { fullTitle } from "./incident.js";
+import { attachDialog } from "./incident_attach.js";
 import { reassignDialog, snoozeDialog } from "./incident_dialogs.js";
 import { ApiError, callApi, count, element } from "../lib/page.js";
 import { edge } from "../tier.js";
@@ -11,7 +12,7 @@ import { banner, button, dialog, field, sentence } from "../lib/ui.js";
  *   warnings?: {title: string, reason: string}[], skipped?: number, shown?: boolean}} Result
  */
 
-const DONE = { ack: "Acknowledged", snooze: "Snoozed", resolve: "Resolved", reassign: "Reassigned", note: "Added the note to" };
+const DONE = { ack: "Acknowledged", snooze: "Snoozed", resolve: "Resolved", reassign: "Reassigned", attach: "Attached", note: "Added the note to" };
 // These actions skip a suppressed incident, because it would not page when its suppression ends.
 const ANSWERS = new Set(["ack", "snooze", "resolve"]);
 const LINK_ID_LENGTH = 12; // Keeps a link to many incidents short enough for proxies.
@@ -126,6 +127,13 @@ function noteDialog(incidents) {
     { text: "Add note", run: () => applyToAll("note", incidents, { comment: note.value }) });
 }
 
+/** @param {import("./incident_attach.js").Result} result */
+function reportAttached({ attached, skipped, effective }) {
+  selected.clear();
+  lastResult = { action: "attach", total: attached + skipped.length, unconfirmed: effective ? 0 : attached,
+    failures: skipped.map(({ id, title = id, reason }) => ({ title, reason })) };
+}
+
 /**
  * @param {Row[]} incidents The selected incidents.
  * @param {import("./incident_table.js").Run} run
@@ -145,6 +153,8 @@ function actionButtons(incidents, run) {
       one("resolve", "Resolve", () => resolveDialog(incidents)),
       one("reassign", "Reassign", () => reassignDialog(`Reassign ${what}`, request => applyToAll("reassign", incidents, request),
         incidents.some(i => i.urgency === "low"))),
+      ...(incidents.length > 1 ? [button("Attach", () => attachDialog(incidents, reportAttached), { attributes: { id: "bulk-attach" },
+        denied: incidents.find(i => i.denied?.snooze)?.denied?.snooze })] : []),
     ] : []),
     one("note", "Add note", () => noteDialog(incidents)),
     ...(edge ? [] : [element("a", { class: "button", id: "bulk-timeline",

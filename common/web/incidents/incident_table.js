@@ -6,11 +6,11 @@ import { age, timeDistance } from "../lib/times.js";
 import { button, person, severityBadge, stateBadge, table } from "../lib/ui.js";
 
 /**
- * @typedef {import("./incident.js").Incident & {summary?: string, responder_names?: string[], folded?: number,
+ * @typedef {import("./incident.js").Incident & {summary?: string, responder_names?: string[], folded?: number, folded_attached?: number,
  *   denied?: Record<string, string>}} Row
  * @typedef {{open: number, triggered: number, acknowledged: number, resolved: number, unacknowledged: number, suppressed: number,
  *   triggered_suppressed?: number}} Counts
- * @typedef {{incidents: Row[], matching: number, folded?: number, counts: Counts, denied?: Record<string, string>,
+ * @typedef {{incidents: Row[], matching: number, folded?: number, folded_attached?: number, counts: Counts, denied?: Record<string, string>,
  *   standby?: boolean, idle?: string}} Listing
  * @typedef {(work: () => Promise<unknown>) => unknown} Run
  */
@@ -67,6 +67,7 @@ function statusText(i) {
   if (i.deferred && i.next_step_at) return `Waiting for support hours · Next page in ${timeDistance(i.next_step_at)}`;
   const next = i.next_step_at ? `Next page in ${timeDistance(i.next_step_at)}` : i.terminal ? `Not escalating: ${i.terminal}` : "";
   if (i.new_alerts) return `${count(i.new_alerts, "new alert")}${next && ` · ${next}`}`;
+  if (i.attached_to) return `Attached to ${i.cause_title}`;
   if (i.snoozed_until) return `Resumes in ${timeDistance(i.snoozed_until)}`;
   return i.state === "acknowledged" ? "" : next;
 }

@@ -16,6 +16,7 @@ const LOOKS = new Map([
   ["opened", ["warning", "warning"]], ["reopened", ["warning", "warning"]], ["new alerts", ["bell", "warning"]],
   ["acknowledged", ["eye", "info"]], ["unacknowledged", ["history", "warning"]], ["resolved", ["check", "fine"]],
   ["note", ["note", "info"]], ["escalated", ["up", "info"]], ["responder", ["people", "info"]], ["reassigned", ["route", "info"]],
+  ["attached", ["route", "info"]], ["detached", ["eye", "info"]], ["cause", ["route", "info"]], ["update", ["send", "info"]],
   ["step", ["up", "neutral"]], ["paged", ["bell", "neutral"]], ["told", ["send", "neutral"]], ["site affected", ["server", "neutral"]],
   ["deferred", ["clock", "neutral"]], ["inhibited", ["muted", "neutral"]], ["owner", ["route", "neutral"]],
   ["page refused", ["cross", "critical"]], ["not delivered", ["cross", "critical"]], ["nobody", ["cross", "critical"]],

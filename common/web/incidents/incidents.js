@@ -22,7 +22,7 @@ import { banner, button, emptyState, heading, refreshView, sentence } from "../l
  * @property {import("./incident_groups.js").Grouping | undefined} grouping
  * @property {Row[]} allPages The incidents of all pages, if the user has selected them.
  * @property {number} page Counted from 1.
- * @property {Map<string, Row[]>} folded The first inhibited incidents of each expanded source.
+ * @property {Map<string, Row[]>} folded The first folded incidents of each expanded source.
  */
 
 const PAGE_SIZE = 50;
@@ -35,7 +35,7 @@ const EMPTY_HINTS = {
   acknowledged: "An incident appears here when someone acknowledges or snoozes it.",
   resolved: "Older incidents are in the History view.",
 };
-/** @type {Set<string>} The IDs of the sources whose inhibited incidents are shown. */
+/** @type {Set<string>} The IDs of the sources whose folded incidents are shown. */
 const expanded = new Set();
 /** @type {Data} The data that was loaded last. */
 let data;
@@ -48,7 +48,15 @@ function number(n) {
   return n.toLocaleString("en-US");
 }
 
-/** Returns the displayed rows, in which each expanded source is followed by its inhibited incidents. */
+/**
+ * Returns a text such as "3 attached and 2 inhibited".
+ * @param {{folded?: number, folded_attached?: number}} counts
+ */
+function foldedText({ folded = 0, folded_attached: attached = 0 }) {
+  return [attached && `${number(attached)} attached`, folded > attached && `${number(folded - attached)} inhibited`].filter(Boolean).join(" and ");
+}
+
+/** Returns the displayed rows, in which each expanded source is followed by its folded incidents. */
 function rows() {
   return data.listing.incidents.flatMap(i => [i, ...data.folded.get(i.id) || []]);
 }
@@ -83,7 +91,7 @@ function redraw() {
 function foldButton(i) {
   if (!i.folded) return [];
   const open = data.folded.has(i.id);
-  return [button(`${number(i.folded)} inhibited ${i.folded === 1 ? "incident" : "incidents"}`, () => {
+  return [button(`${foldedText(i)} ${i.folded === 1 ? "incident" : "incidents"}`, () => {
     if (open) expanded.delete(i.id);
     else expanded.add(i.id);
     refreshView();
@@ -98,7 +106,7 @@ function pager() {
   const link = (id, text, to) => element("a", { id, class: "button", href: listAddress(asked, { page: to > 1 ? String(to) : "" }) }, text);
   return element("div", { id: "pager", class: "pager" },
     element("span", {}, `Showing ${number(first + 1)}–${number(first + listing.incidents.length)} of ${number(total)}`,
-      listing.folded ? `, plus ${number(listing.folded)} inhibited` : ""),
+      listing.folded ? `, plus ${foldedText(listing)}` : ""),
     ...(page > 1 ? [link("previous", "Previous", page - 1)] : []), ...(first + PAGE_SIZE < total ? [link("next", "Next", page + 1)] : []));
 }
 
@@ -132,8 +140,8 @@ function render() {
     ...(listing.standby ? [element("p", { id: "standby-scope", class: "soft" }, "This site is on standby, so only its own open incidents are listed.")] : []),
     ...lockedHint(listing.denied),
     stateTabs(asked, listing.counts), filterForm(asked),
-    ...(asked.get("folded_under") ? [banner("info", "Only the incidents that are inhibited by ",
-      element("a", { href: `#/incidents/${encodeURIComponent(asked.get("folded_under") || "")}` }, "this source incident"), " are listed.")] : []),
+    ...(asked.get("folded_under") ? [banner("info", "Only the incidents that are inhibited by or attached to ",
+      element("a", { href: `#/incidents/${encodeURIComponent(asked.get("folded_under") || "")}` }, "this incident"), " are listed.")] : []),
     ...bulkResult(),
     element("div", { id: "results" }, ...(listing.incidents.length ? results() : [nothingToShow()])),
   ];

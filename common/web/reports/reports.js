@@ -22,7 +22,7 @@ import { banner, button, emptyState, field, heading, panel, refreshView, select,
  * @property {string} time_zone
  * @property {boolean} complete
  * @property {{text: string, from?: string, until?: string}[]} gaps
- * @property {Figures & {acknowledged: number, resolved: number, escalated: number}} summary
+ * @property {Figures & {acknowledged: number, resolved: number, escalated: number, attached?: number}} summary
  * @property {string} bucket
  * @property {(Figures & {start: string})[]} series
  * @property {(Figures & {team: string})[]} teams
@@ -123,8 +123,9 @@ function tiles({ summary: s, people }) {
     { note: count ? `Median\np90: ${formatDuration(p90)}` : "No data" });
   /** @type {(n: number) => string} */
   const persons = n => `${formatCount(n)} ${n === 1 ? "person" : "people"}`;
+  const attached = s.attached ? `\n${formatCount(s.attached)} attached to a cause` : "";
   return element("div", { class: "stats" },
-    stat("Incidents", formatCount(s.incidents), { note: `${formatCount(s.high_urgency)} high urgency\n${formatCount(s.low_urgency)} low urgency` }),
+    stat("Incidents", formatCount(s.incidents), { note: `${formatCount(s.high_urgency)} high urgency\n${formatCount(s.low_urgency)} low urgency${attached}` }),
     stat("Escalated", formatCount(s.escalated), { note: s.incidents ? `${Math.round(100 * s.escalated / s.incidents)}% of incidents` : "" }),
     timed("Time to acknowledge", s.time_to_acknowledge),
     timed("Time to resolve", s.time_to_resolve),

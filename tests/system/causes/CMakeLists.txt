@@ -1,0 +1,1 @@
+tocsin_pytest(dead_switch)
