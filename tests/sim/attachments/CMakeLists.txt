@@ -1,0 +1,12 @@
+add_executable(sim_attachments main.c story.c check.c)
+target_link_libraries(sim_attachments PRIVATE sim_lib)
+
+set(seeds 2)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    set(seeds 20)
+    if("$ENV{TOCSIN_LONG}" STREQUAL "1")
+        set(seeds 1000)
+    endif()
+endif()
+add_test(NAME sim_attachments COMMAND sim_attachments 1 ${seeds})
+set_tests_properties(sim_attachments PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
