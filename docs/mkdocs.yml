@@ -43,6 +43,7 @@ nav:
       - on-call/manual-incidents.md
       - on-call/tocsinctl.md
       - on-call/digests.md
+      - on-call/outages.md
       - on-call/postmortems.md
       - on-call/silences.md
       - on-call/shifts.md
