@@ -1,5 +1,5 @@
-/* Derives the expected state of an incident from what senders and users did. R1 to R9 are the rules
- * in README.md. */
+/* Derives the expected state of an incident from what senders and users did. The cited rules are in
+ * docs/guarantees/rules.md. */
 #include "tests/sim/oracle/watch.h"
 
 enum {

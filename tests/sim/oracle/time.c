@@ -1,5 +1,5 @@
 /* Advances the expected state of an incident by one second: shifts, reloads, suppressions and
- * timeouts. R1 to R9 are the rules in README.md. */
+ * timeouts. The cited rules are in docs/guarantees/rules.md. */
 #include "tests/sim/oracle/watch.h"
 
 enum {
