@@ -14,6 +14,10 @@ static bool has_source(struct rule_index *ix, const struct report *report)
     return ix != NULL && rule_index_source_of(ix, report->incident, report->s.labels).entry != NULL;
 }
 
+/* A user who forces a resolve or answers by ID does not mean an alert that no page or answer has
+ * included. Such an alert is a bystander, so those actions spare it, and it pages when its
+ * inhibition ends (M9). Any other inhibited alert is only suppressed, because the incident has
+ * already been about it. */
 static enum standing inhibited_standing(const struct global *g, const struct report *report)
 {
     if (report->suppression.inhibition == STANDING_SUPPRESSED || report->covered)
@@ -21,7 +25,10 @@ static enum standing inhibited_standing(const struct global *g, const struct rep
     return named_includes(g, report->incident, report) ? STANDING_SUPPRESSED : STANDING_BYSTANDER;
 }
 
-/* R7: a request overrides the inhibition if the incident has no other alert to page for. */
+/* A request must page someone (R7), and its page needs an alert to name. It therefore overrides the
+ * inhibition if the incident has no other alert to page for. If there is another, the inhibited
+ * alerts stay left out, because the answer would otherwise cover them and they would not page when
+ * their inhibition ends (M9). */
 static bool is_overridden(struct rule_index *ix, const struct incident *i)
 {
     const struct report *report;
@@ -57,6 +64,9 @@ static void apply(struct global *g, struct report *report, enum standing standin
     if (standing == STANDING_UNSUPPRESSED)
         i->inhibition.released_mono_ms = node_now(g).mono_ms;
     standing_set_inhibition(g, report, standing);
+    /* An inhibition begins and ends without a row from the edge, so nothing else updates the state
+     * that depends on the report. For example, an alert that has just fired must still wait for
+     * group_wait when its inhibition ends (M2). */
     ack_coverage_update_report(g, i, report);
     group_wait_note_report(g, i, report);
     named_note_report(g, i, report);

@@ -48,7 +48,9 @@ static void report_partial_end(struct global *g, struct incident *i, const struc
 
     report_answer_end(g, i, end, out);
     uncovers = incident_has_ack(i) ? i->facts.shared.new_alerts.n > uncovered : had_firings;
-    /* M3: a finished run for other firings would never name these. */
+    /* The firings that have lost their answer need a page, because the remaining answers do not
+     * cover them (M3). A run that is still paging for other firings names them in its next page, so
+     * it keeps its place. A finished run sends no further page, so a new one must begin. */
     if (answers_leave_no_run(&i->facts.shared, end->had_stopped_run) ||
         (uncovers && i->terminal != NULL))
         incident_restart_run(g, i, STR_EMPTY);
@@ -106,7 +108,9 @@ void incident_expire_acks(struct global *g, struct incident *i, uint64_t acks, s
     if (incident_has_ack(i) && i->facts.shared.new_alerts.n == uncovered &&
         !answers_leave_no_run(&i->facts.shared, end.had_stopped_run))
         return;
-    /* Leave the run that a lasting answer has ended, or the firings would wait like new ones. */
+    /* A remaining answer for other firings still stops the current run. In that run, the uncovered
+     * firings would count as new, and would get the wait and the spacing of M2. They are due as
+     * soon as their answer ends (M4), so leave that run first. */
     if (incident_acked(i))
         incident_reset_position(g, i, true, out);
     incident_restart_run(g, i, STR_EMPTY);
@@ -138,7 +142,8 @@ static bool ends_snooze(const struct incident *i, const struct new_facts *facts)
     return false;
 }
 
-/* Explains the facts before they are recorded. `why` is NULL if their rule ends no answer. */
+/* Explains the facts before they are recorded, because recording revokes the answers that the
+ * explanation depends on. `why` is NULL if their rule ends no answer. */
 static struct answer_end explain_answer_end(const struct incident *i, const struct new_facts *facts,
                                             struct arena *a)
 {
@@ -289,6 +294,8 @@ static bool record_fact(struct global *g, struct incident *i, const struct new_f
     changed = facts_add(&i->facts, fact, node_now(g));
     if (fact->kind == FACT_STEP || fact->kind == FACT_RESET)
         incident_start_timers(g, i);
+    /* These pages name every unsuppressed firing, so the waits of M2 end here. A wait that remained
+     * set could cause a second page for the same firings. */
     if (fact->kind == FACT_STEP || fact->kind == FACT_SPACED_PAGE) {
         i->only_unnamed.is_set = i->relapse.is_set = i->steady.is_set = false;
         i->unnamed_since_mono_ms = 0;

@@ -56,7 +56,9 @@ static int64_t began_mono(const struct global *g, const struct report *report,
     return event_mono(g, report, row->age_ms, in_outage ? row->first_seen_wall_ms : 0);
 }
 
-/* R1: only such a resolve applies to the other edges of the group. */
+/* Only such a resolve applies to the other edges of the group (R1). A timeout may only mean that
+ * the sender cannot reach this edge, and after a resolve in doubt, another replica may still report
+ * the alert. Neither shows that a peer's report is outdated. */
 static bool has_certain_end(const struct report *report)
 {
     return !report->s.firing && !report->s.in_doubt && row_end_is_conclusive(&report->s);
@@ -85,7 +87,9 @@ struct time_span episode_of_row(const struct global *g, const struct report *rep
     int64_t to_ms = min_i64(event_mono(g, report, row->resolved_age_ms, row->ends_wall_ms),
                             end_at_peer(report, row->starts_wall_ms, from_ms));
 
-    /* R1: a late resolve does not extend an episode that has already ended elsewhere. */
+    /* A late resolve does not extend an episode that has already ended elsewhere (R1). An edge that
+     * was away learns of the end late. Using its time would shorten or hide the gap, so the next
+     * firing could inherit an acknowledgement. */
     if (report->s.firing && !report->holds_open && report->ended_elsewhere_wall_ms > 0 &&
         row->episode == report->s.episode)
         to_ms = min_i64(to_ms, report_ended_episode(g, report).to_mono_ms);
@@ -99,7 +103,8 @@ struct time_span report_ended_episode(const struct global *g, const struct repor
 {
     struct time_span ret = report->firing.episode;
 
-    /* The edges receive one episode at different times, and the earliest report counts. */
+    /* The edges receive one episode at different times, and the earliest report counts. Otherwise,
+     * the difference between the arrival times could look like a gap and end an acknowledgement. */
     for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
         if (p->holds_open && p->s.starts_wall_ms == report->s.starts_wall_ms &&
             p->firing.episode.from_mono_ms > report->firing.previous.to_mono_ms)
@@ -164,6 +169,9 @@ void episodes_begin_firing(struct report *report)
                      report->firing.first_starts_wall_ms);
 }
 
+/* Each edge has its own report, and the alert may return at another edge than the one that saw it
+ * resolve. The report therefore adopts the ends that its peers have seen. Without them,
+ * report_continues_peer would join it to the ended firing, and the old answer would cover it. */
 void episodes_follow_end(const struct global *g, struct report *report, unsigned gap)
 {
     struct report_firing *f = &report->firing;
@@ -200,7 +208,9 @@ static struct time_span previous_episode(const struct global *g, const struct re
     bool has_ended = known && (!report->s.firing || report->ended_elsewhere_wall_ms > 0);
     struct time_span ret = has_ended ? report_ended_episode(g, report) : no_span;
 
-    /* A stale report never bridges a gap. This one was released after the next episode began. */
+    /* This stale report was released only after the next episode began, so its end merely shows
+     * when this node stopped trusting it. Counting the alert as firing until then would hide the
+     * gap, and the new firing would inherit an acknowledgement. */
     if (report->s.firing && row->age_ms >= 0 && row->episode != report->s.episode &&
         ret.to_mono_ms > began_mono_ms)
         ret = no_span;
@@ -218,7 +228,10 @@ static struct time_span previous_episode(const struct global *g, const struct re
     return (struct time_span){began_mono_ms - row->gap_ms, began_mono_ms - row->gap_ms};
 }
 
-/* M1: returns whether the gap that the row ends at `began_ms` was still in doubt at that time. */
+/* Returns whether the gap that the row ends at `began_ms` was still in doubt at that time (M1).
+ * Only the edge sees the individual replicas, but this node also has the resolves of the other
+ * edges. The gap is certain if either knows it to be, because a wrong doubt would keep an old
+ * acknowledgement and miss a page. */
 static bool gap_is_in_doubt(const struct global *g, const struct report *report,
                             const struct report_state *row, bool known, int64_t began_ms)
 {
@@ -262,6 +275,9 @@ static void begin_episode(const struct global *g, struct report *report,
         f->began_mono_ms = f->previous.from_mono_ms;
         f->earlier_ended_mono_ms = known ? f->began_mono_ms : LONG_AGO_MS;
     }
+    /* The problem may never have stopped, for example if one replica missed a scrape. The gap
+     * therefore counts as part of the previous episode, so that it neither ends an acknowledgement
+     * (R6) nor restarts the time after which a lasting alert skips the spacing (M2). */
     if (continues && follows_doubt) {
         f->previous.to_mono_ms = began_ms;
         return;
@@ -282,6 +298,10 @@ static bool row_begins_episode(const struct report *report, const struct report_
     return opens || (!row->firing && episode_id_cmp(id, report->firing.last) > 0);
 }
 
+/* Prometheus stops repeating a resolve once the alert fires again, so edges that were down receive
+ * only a new startsAt. A restart of Prometheus can change startsAt too, and should not page for an
+ * acknowledged alert. The new start therefore counts only if this node has measured an outage that
+ * could hide a gap of reopen_window (M1). */
 bool row_follows_unobserved_gap(const struct global *g, const struct report *report,
                                 const struct report_state *row)
 {
@@ -338,7 +358,10 @@ void episodes_apply(const struct global *g, struct report *report, const struct 
 
 /* ---- matching the reports of several edges ---- */
 
-/* R1: returns whether the peer has seen the report's episode end and a later one begin. */
+/* Returns whether the peer has seen the report's episode end and a later one begin (R1). The peer's
+ * new episode has replaced its resolve, so only its gap still shows that the report is stale. A gap
+ * in doubt does not show that, because the two edges may just have kept the start times of
+ * different replicas. */
 static bool has_fired_again_since(const struct report *peer, const struct report *report)
 {
     if (!peer->s.firing || peer->s.gap_in_doubt)
@@ -361,7 +384,8 @@ bool report_is_contradicted(const struct report *report)
     return report->ended_elsewhere_wall_ms > 0 || report_resolved_elsewhere(report) != NULL;
 }
 
-/* Returns 0 for a start time that an earlier firing had too. */
+/* Returns 0 for a start time that an earlier firing had too. Sets also match firings by start time,
+ * so the answer to the earlier firing would otherwise cover this one. */
 static int64_t unique_start(const struct report *report, int64_t starts_wall_ms)
 {
     return is_same_firing(starts_wall_ms, report->firing.earlier_starts_wall_ms) ? 0
@@ -405,7 +429,9 @@ bool report_continues_peer(const struct global *g, const struct report *report,
     if (!peer->s.firing || peer->ended_elsewhere_wall_ms > 0)
         return began_ms - report_ended_episode(g, peer).to_mono_ms <
                node_config(g)->reopen_window_ms;
-    /* A stale report does not bridge a gap that may have ended the firing. */
+    /* The peer still reports the alert as firing, but that is known only up to its last contact.
+     * After RESOLVED_DELAY_MS without contact, an unseen gap may have ended the firing (M1). A
+     * different start time then counts as new, so that an old answer cannot hide it. */
     return is_same_firing(peer->s.starts_wall_ms, report->firing.first_starts_wall_ms) ||
            began_ms - max_i64(peer->stream->last_heard_mono_ms, peer->firing.episode.from_mono_ms) <
                RESOLVED_DELAY_MS;
