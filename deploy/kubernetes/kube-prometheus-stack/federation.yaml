@@ -35,9 +35,13 @@ extraManifests:
         heartbeats:
           - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 10m, wait_for_first: true}
         receivers:
+          - name: sms
+            webhook_configs: [{url: "https://sms.fra1.example.org/{{`{{.User.phone}}`}}"}] # Differs in each cluster.
           - {name: standby-pager, webhook_configs: [{url: "https://pager.fra1.example.org/sre"}]} # Differs in each cluster.
         standby:
-          steps: [{notify: [{receiver: standby-pager}]}]
+          steps:
+            - {notify: [{schedule: sre, receiver: sms}], delay: 10m}
+            - {notify: [{receiver: standby-pager}], delay: 10m}
   - apiVersion: cert-manager.io/v1
     kind: Certificate
     metadata: {name: tocsin-e0}

@@ -29,6 +29,9 @@ globalNode:
         repeat: 2
     shift_notices: {reminder: 1h, handover: true, daily: "10:00"}
     editing: {users: true, schedules: true, teams: true}
+    profiles: {contacts: [email, phone], visible_contacts: [email, phone], email_domains: [], phone_prefixes: []}
+    outage_alarm: {enabled: true}
+    rosters: [{sites: ["*"], schedules: [sre], contacts: [phone]}]
     access:
       accounts: [grafana, reloader] # The logins at the edges that do not belong to people.
       grants: [{role: admin, team: root, users: [alice]}]

@@ -109,6 +109,28 @@ def test_the_examples_page_a_second_person_and_keep_the_shift_when_someone_joins
     assert paged_within_15_minutes()[0] == "alice"
 
 
+def test_the_examples_have_the_defaults_of_init(tmp_path):
+    def standby_steps(config):
+        return [("schedule" in step["notify"][0], step["delay"]) for step in config["standby"]["steps"]]
+
+    subprocess.run([os.environ["TOCSINCTL"], "init", tmp_path / "setup", "--user=alice", "--webhook=https://pager.example.org",
+                    "--global=g1.example.org", "--site=fra1=e1.fra1.example.org", "--site=ams1=e1.ams1.example.org"], check=True)
+    init_global, init_edge = (yaml.safe_load(next(tmp_path.rglob(name)).read_text()) for name in ("global.yml", "federation.yml"))
+    chart, several = (yaml.safe_load(blocks(CHART_GUIDE, heading, "yaml")[0])
+                      for heading in ("Add global nodes", "Connect several Kubernetes clusters"))
+    init_global["profiles"]["contacts"].remove("ntfy")
+    init_global["rosters"][0]["contacts"] = ["phone"]
+    for values in chart, stack_file("global"):
+        config = values["globalNode"]["config"] | several["globalNode"]["config"]
+        for key in init_global.keys() - {"globals", "cluster", "receivers", "users", "schedules", "teams", "access"}:
+            assert config[key] == init_global[key], key
+    stack = yaml.safe_load(stack_file("federation")["extraManifests"][0]["stringData"]["federation.yml"])
+    for config in chart["edge"]["federationConfig"], stack:
+        assert standby_steps(config) == standby_steps(init_edge)
+        for key in init_edge.keys() - {"version", "site", "uplink", "peers", "forward", "receivers", "standby"}:
+            assert config[key] == init_edge[key], key
+
+
 def test_the_chart_without_cert_manager_pages_for_a_real_prometheus(tools, prometheus, tmp_path):
     heading = "Issue certificates without cert-manager"
     with reading(tools, tmp_path) as (reader, receiver):

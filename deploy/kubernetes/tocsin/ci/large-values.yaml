@@ -30,6 +30,9 @@ edge:
     team.tmpl: '{{ define "team.title" }}{{ .CommonLabels.alertname }}{{ end }}'
   federationConfig:
     forward: {matchers: ['severity=~"critical|page"']}
+    share: {enabled: true}
+    heartbeats:
+      - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 10m, wait_for_first: true}
     receivers:
       - {name: sms, webhook_configs: [{url: "http://modem.example.org/{{ .User.phone }}"}]}
     standby:
@@ -89,6 +92,7 @@ globalNode:
     escalation_policies:
       - {name: default, steps: [{notify: [{role: primary}], delay: 10m}, {notify: [{receiver: backup-pager}], delay: 10m}], repeat: 5}
     shift_notices: {reminder: 1h, handover: true, daily: "10:00"}
+    outage_alarm: {enabled: true}
     access:
       accounts: [ann, prometheus]
       grants: [{role: admin, team: root, users: [ann]}]
