@@ -249,6 +249,15 @@ def test_the_marked_lines_are_all_that_names_the_first_cluster(tools, tmp_path, 
         assert yaml.safe_load(cluster.objects.secret("tocsin-global-config")["global.yml"])["group_wait"] == "35s"
 
 
+def test_a_cluster_without_a_global_node_gets_the_alerting_rules(tools, tmp_path):
+    with reading(tools, tmp_path) as (reader, _):
+        reader.copy_stack_files()
+        reader.run(OPERATOR_GUIDE, "Connect several clusters")
+        reader.cluster.load()
+        assert sorted(o["kind"] for o in reader.cluster.objects.objects) == ["ConfigMap", "PrometheusRule"]
+        assert reader.cluster.objects.of("PrometheusRule")[0]["metadata"]["labels"]["release"] == "kube-prometheus-stack"
+
+
 @pytest.mark.parametrize("connect", [pytest.param(connect_with_the_chart, marks=test_chart.long), connect_with_the_operator])
 def test_three_clusters_are_healthy_and_page(tools, tmp_path, connect):
     with reading(tools, tmp_path, SITES) as (reader, receiver):

@@ -1,8 +1,8 @@
 {{/* Checks the rules that values.schema.json cannot express. */}}
 {{- define "tocsin.check" -}}
 {{- $v := .Values }}
-{{- if not (or $v.edge.enabled $v.globalNode.enabled) }}
-{{- fail "nothing to install; set edge.enabled or globalNode.enabled to true" }}
+{{- if not (or $v.edge.enabled $v.globalNode.enabled $v.prometheusRule.enabled) }}
+{{- fail "nothing to install; set edge.enabled, globalNode.enabled or prometheusRule.enabled to true" }}
 {{- end }}
 {{- if and $v.edge.enabled $v.edge.site }}
 {{- if not $v.federation.trustDomain }}
