@@ -143,7 +143,7 @@ def test_the_chart_without_cert_manager_pages_for_a_real_prometheus(tools, prome
         check_prometheus(reader, receiver, prometheus)
 
 
-def test_the_preview_lists_a_critical_alert_that_the_routes_discard(tools, tmp_path):
+def test_the_preview_lists_a_critical_alert_that_the_routes_discard_until_it_is_excluded(tools, tmp_path):
     with reading(tools, tmp_path) as (reader, _):
         reader.copy_stack_files()
         reader.upgrade_stack()
@@ -153,6 +153,11 @@ def test_the_preview_lists_a_critical_alert_that_the_routes_discard(tools, tmp_p
         reader.cluster.fire("DiskFilling", "warning")
         listed = reader.run(OPERATOR_GUIDE, "Choose the alerts that page")
         assert [line.split()[0] for line in listed.splitlines()[1:]] == ["KubeSchedulerDown"]
+        reader.cluster.fire("DiskFull", "critical")
+        listed = reader.run(OPERATOR_GUIDE, "Choose the alerts that page", 1)
+        assert [line.split()[0] for line in listed.splitlines()[1:]] == ["DiskFull"]
+        matchers = re.findall("'(.*?)'", blocks(OPERATOR_GUIDE, "Choose the alerts that page", "sh")[1])
+        assert matchers == reader.example(OPERATOR_GUIDE, "Choose the alerts that page")["forward"]["matchers"]
 
 
 class TestStackWithLogins:
