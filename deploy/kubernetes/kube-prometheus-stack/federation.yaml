@@ -7,6 +7,7 @@ alertmanager:
     replicas: 2
     secrets:
       - tocsin-federation
+      - tocsin-roots
       - alertmanager-kube-prometheus-stack-alertmanager-0-federation
       - alertmanager-kube-prometheus-stack-alertmanager-1-federation
     additionalArgs:
@@ -27,7 +28,7 @@ extraManifests:
           tls:
             cert_file: /etc/alertmanager/secrets/${POD_NAME}-federation/tls.crt
             key_file: /etc/alertmanager/secrets/${POD_NAME}-federation/tls.key
-            ca_file: /etc/alertmanager/secrets/${POD_NAME}-federation/ca.crt
+            ca_file: /etc/alertmanager/secrets/tocsin-roots/ca.crt
           globals:
             - {name: tocsin-global-0, url: "https://tocsin-global-0.monitoring.svc:9195"}
             - {name: tocsin-global-1, url: "https://tocsin-global-1.monitoring.svc:9195"}
@@ -44,7 +45,7 @@ extraManifests:
             - {notify: [{receiver: standby-pager}], delay: 10m}
   - apiVersion: cert-manager.io/v1
     kind: Certificate
-    metadata: {name: tocsin-e0}
+    metadata: {name: tocsin-e0, labels: {app.kubernetes.io/part-of: tocsin}}
     spec:
       secretName: alertmanager-kube-prometheus-stack-alertmanager-0-federation
       issuerRef: {name: tocsin-ca, kind: Issuer}
@@ -56,7 +57,7 @@ extraManifests:
       renewBefore: 960h # The edge warns 30 days before its certificate expires.
   - apiVersion: cert-manager.io/v1
     kind: Certificate
-    metadata: {name: tocsin-e1}
+    metadata: {name: tocsin-e1, labels: {app.kubernetes.io/part-of: tocsin}}
     spec:
       secretName: alertmanager-kube-prometheus-stack-alertmanager-1-federation
       issuerRef: {name: tocsin-ca, kind: Issuer}

@@ -3,6 +3,7 @@ image: {registry: registry.example.org}
 federation:
   trustDomain: example.org
   issuer: {name: tocsin-ca, kind: Issuer}
+  caSecret: tocsin-roots
 edge: {enabled: false}
 globalNode:
   enabled: true

@@ -23,6 +23,8 @@ federation:
   # cert-manager issuer for the certificates, such as {name: tocsin, kind: Issuer}.
   # If you leave it empty, create a Secret named POD-federation for each pod.
   issuer: {}
+  # Name of an existing Secret whose ca.crt contains the trusted root CAs. Defaults to each pod's POD-federation Secret.
+  caSecret: ""
   # Set to true if the POD-federation Secrets also contain a revocation list named ca.crl.
   revocationList: false
 

@@ -75,6 +75,7 @@ class Reader:
         if self.cluster is self.clusters[0]:
             self.run(CHART_GUIDE, "Create the certificate authority")
         self.run(CHART_GUIDE, "Create the certificate authority", 1)
+        self.run(CHART_GUIDE, "Create the certificate authority", 2)
 
     def provide_token(self, name):
         self.scrape_tokens = self.scrape_tokens or printed_tokens(self.run(CHART_GUIDE, "Provide your own token"))

@@ -33,11 +33,13 @@ class SimulatedCluster:
 
     def load(self):
         documents = [o for file in self.directory.glob("*.yaml") for o in yaml.load_all(file.read_text(), yaml.CSafeLoader) if o]
-        self.objects = Objects({(o["kind"], o["metadata"]["name"]): o for o in documents}.values())
+        latest = {(o["kind"], o["metadata"]["name"]): o for o in self.objects.of("Secret") + documents}
+        self.objects.objects = [o for o in latest.values() if not o.get("deleted")]
         for secret in self.objects.of("Secret"):
             secret.setdefault("stringData", {key: base64.b64decode(text).decode() for key, text in secret.get("data", {}).items()})
         self.objects.objects += [{"kind": "Secret", "metadata": {"name": c["spec"]["secretName"]}, "stringData": self.issue(c["spec"], 60)}
-                                 for c in self.objects.of("Certificate")]
+                                 for c in self.objects.of("Certificate") if ("Secret", c["spec"]["secretName"]) not in latest]
+        self.objects.update()
 
     @property
     def stack_values(self):
@@ -114,10 +116,10 @@ class SimulatedCluster:
         container = Pod(self.net, pod.name, pod.root, mounts, pod.user, pod.group, pod.host)
         assert container.start(os.path.relpath(command[0], "/usr/bin"), command[1:]).process.wait(PATIENCE_S) == 0, container.said()
 
-    def fire(self, name, severity):
+    def fire(self, name, severity, **login):
         for pod in self.edges:
             alerts = [{"labels": {"alertname": name, "severity": severity}, "endsAt": "2100-01-01T00:00:00Z"}]
-            assert request(f"http://{pod.address}:9093/api/v2/alerts", alerts, timeout=PATIENCE_S)[0] == 200
+            assert request(f"http://{pod.address}:9093/api/v2/alerts", alerts, timeout=PATIENCE_S, **login)[0] == 200
 
     # ---- Prometheus ----
 

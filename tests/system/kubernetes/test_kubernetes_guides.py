@@ -1,8 +1,10 @@
 """Follows the guides for the Helm chart and for kube-prometheus-stack, and runs the resulting pods with a real Prometheus."""
 import contextlib
+import http.client
 import json
 import os
 import re
+import ssl
 import subprocess
 import sys
 import time
@@ -160,6 +162,29 @@ def test_the_preview_lists_a_critical_alert_that_the_routes_discard_until_it_is_
         assert matchers == reader.example(OPERATOR_GUIDE, "Choose the alerts that page")["forward"]["matchers"]
 
 
+def tls_context_of(edge):
+    """Returns a TLS client with the files that an edge under the operator has now."""
+    def on_node(path):
+        path = Path(path.replace("${POD_NAME}", edge.name))
+        return next(Path(m.volume.folder, path.name) for m in edge.mounts if m.path == str(path.parent))
+
+    files = yaml.safe_load(on_node("/etc/alertmanager/secrets/tocsin-federation/federation.yml").read_text())["uplink"]["tls"]
+    context = ssl.create_default_context(cafile=on_node(files["ca_file"]))
+    context.check_hostname = False
+    context.load_cert_chain(on_node(files["cert_file"]), on_node(files["key_file"]))
+    return context
+
+
+def can_connect(context, global_node):
+    with contextlib.closing(http.client.HTTPSConnection(global_node.address, 9195, context=context, timeout=PATIENCE_S)) as connection:
+        try:
+            connection.request("GET", "/")
+            connection.getresponse()
+        except OSError:
+            return False
+        return True
+
+
 class TestStackWithLogins:
     @pytest.fixture(scope="class")
     def stack(self, tools, tmp_path_factory):
@@ -189,6 +214,33 @@ class TestStackWithLogins:
             cluster.objects.secret(c["spec"]["secretName"]).update(cluster.issue(c["spec"], 90))
         cluster.objects.update()
         wait_for("the new certificates", PATIENCE_S, lambda: [days_left(pod) for pod in cluster.edges] == [90, 90], every=1)
+
+    def test_old_and_new_certificates_work_until_the_old_root_ca_is_removed(self, stack, cluster):
+        def wait_for_clients(what, expected):
+            wait_for(what, PATIENCE_S, lambda: all(can_connect(client, pod) == is_accepted
+                                                   for client, is_accepted in expected.items() for pod in cluster.globals), every=1)
+
+        (reader, receiver), create, replace = stack, "Create the certificate authority", "Replace the root CA"
+        trusts_only_old_root = tls_context_of(cluster.edges[0])
+        for heading, index in (create, 0), (create, 1), (replace, 0), (create, 2):
+            reader.run(CHART_GUIDE, heading, index)
+        cluster.load()
+        old = tls_context_of(cluster.edges[0])
+        label, value = reader.run(CHART_GUIDE, replace, 1).split("=")
+        for tier in "alertmanager-", "tocsin-global-":
+            for c in cluster.objects.of("Certificate"):
+                if c["metadata"]["labels"][label] == value and c["spec"]["secretName"].startswith(tier):
+                    cluster.objects.secret(c["spec"]["secretName"]).update(cluster.issue(c["spec"], 90))
+            cluster.objects.update()
+            wait_for_clients("both root CAs", {trusts_only_old_root: tier == "alertmanager-", old: True,
+                                               tls_context_of(cluster.edges[0]): True})
+        reader.run(CHART_GUIDE, replace, 2)
+        reader.run(CHART_GUIDE, create, 1)
+        cluster.load()
+        wait_for_clients("only the new root CA", {old: False, tls_context_of(cluster.edges[0]): True})
+        cluster.fire("DiskFull", "critical", user=f"alice:{PASSWORD}")
+        wait_for("a page", PATIENCE_S, lambda: ("pager.example.org", "DiskFull", "fra1") in paged_alerts(receiver))
+        assert {name for _, name, _ in paged_alerts(receiver)} <= {"AllScraped", "DiskFull"}
 
     def test_only_the_configured_clients_can_log_in(self, cluster):
         def value(source):

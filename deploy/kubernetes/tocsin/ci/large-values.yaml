@@ -13,6 +13,7 @@ extraObjects:
 federation:
   trustDomain: example.org
   issuer: {name: tocsin, kind: Issuer}
+  caSecret: tocsin-roots
 
 edge:
   replicas: 3

@@ -173,9 +173,15 @@ spec:
               - secret:
                   name: {{ $name }}-{{ $i }}-federation
                   items:
-                    {{- range $file := concat (list "tls.crt" "tls.key" "ca.crt") (ternary (list "ca.crl") list $.Values.federation.revocationList) }}
+                    {{- range $file := concat (list "tls.crt" "tls.key") (ternary (list "ca.crt") list (empty $.Values.federation.caSecret))
+                        (ternary (list "ca.crl") list $.Values.federation.revocationList) }}
                     - {key: {{ $file }}, path: {{ $name }}-{{ $i }}/{{ $file }}}
                     {{- end }}
+              {{- with $.Values.federation.caSecret }}
+              - secret:
+                  name: {{ quote . }}
+                  items: [{key: ca.crt, path: {{ $name }}-{{ $i }}/ca.crt}]
+              {{- end }}
               {{- end }}
         {{- end }}
         {{- if and (eq $tier "global") $v.clusterSecret }}
