@@ -177,7 +177,7 @@ class Objects:
         mounts = [Mount(m["mountPath"], volumes[m["name"]], m.get("subPath", ""), m.get("readOnly", False))
                   for m in container["volumeMounts"]]
         pod = Pod(net, name, root, mounts, security["runAsUser"], security["runAsGroup"], host)
-        pod.container = container
+        pod.container, pod.volumes = container, volumes
         return pod
 
 

@@ -183,6 +183,7 @@ def test_schema_errors_are_found(schema_errors):
     ({"serviceMonitor.edgeToken": '{"name": "a", "key": "b"}', "serviceMonitor.edgeAuth.username.name": '"a"'}, "are both set"),
     ({"edge.ingress.enabled": "true"}, "requires edge.externalUrl"),
     ({"image.digest.edge": '"latest"'}, "sha256"),
+    ({"edge.backups.enabled": "true", "edge.persistence.enabled": "false"}, "requires a persistent volume"),
     ({"edge.enabled": "false"}, "nothing to install"),
     ({"globalNode.enabled": "true", "federation.trustDomain": '"example.org"'}, "globalNode.config"),
     ({"globalNode.directories": '{"../storage": {}}'}, "../storage"),
@@ -487,10 +488,17 @@ def test_only_team_files_in_the_values_can_fail_the_upgrade(helm, tmp_path, dire
     assert bool(hook_errors(helm, tmp_path, values)) == fails
 
 
-def test_no_service_selects_the_pods_of_the_check(large):
-    labels = [job["spec"]["template"]["metadata"]["labels"] for job in large.of("Job")]
-    assert len(labels) == 2
+def test_no_service_selects_the_pods_of_jobs(large):
+    jobs = large.of("Job") + [cron_job["spec"]["jobTemplate"] for cron_job in large.of("CronJob")]
+    labels = [job["spec"]["template"]["metadata"]["labels"] for job in jobs]
+    assert len(labels) == 8
     assert not any(service["spec"]["selector"].items() <= pod.items() for service in large.of("Service") for pod in labels)
+
+
+def test_an_upgrade_adds_no_backups(helm, tmp_path):
+    objects = objects_of(helm, tmp_path, with_globals(backups=None))  # With --reuse-values, the key is missing.
+    assert objects.of("CronJob") == []
+    assert [len(s["spec"]["volumeClaimTemplates"]) for s in objects.of("StatefulSet")] == [1, 1]
 
 
 def test_the_chart_changes_no_policy_or_rotation(large):

@@ -9,6 +9,7 @@ globalNode:
   enabled: true
   externalUrl: https://tocsin.example.org
   clusterSecret: tocsin-cluster
+  backups: {enabled: true} # With SELinux, first read "Back up the nodes" in docs/operate/kubernetes.md.
   servicePerNode: {type: ClusterIP} # Gives the edges addresses that survive an upgrade.
   config:
     receivers:

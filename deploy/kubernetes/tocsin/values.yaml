@@ -56,6 +56,9 @@ edge:
   args: []
   resources: {requests: {cpu: 100m, memory: 128Mi}}
   persistence: {enabled: true, size: 4Gi, storageClass: "", annotations: {}}
+  # Gives each pod a second volume, and a CronJob that backs up the pod to it. The volume must have space for keep + 2 backups.
+  # Kubernetes cannot add a volume claim to an existing StatefulSet, so read the guide before you enable this in an existing release.
+  backups: {enabled: false, schedule: "17 * * * *", keep: 48, size: 20Gi, storageClass: ""}
   # Whether the pods are scheduled on different machines. One of: preferred, required, none.
   antiAffinity: preferred
   # Affinity rules of the pods. They apply in addition to antiAffinity.
@@ -125,6 +128,7 @@ globalNode:
   # This memory request is enough for the default limits on alerts and incidents. Use `tocsinctl capacity` to estimate your needs.
   resources: {requests: {cpu: 100m, memory: 1Gi}}
   persistence: {enabled: true, size: 8Gi, storageClass: "", annotations: {}}
+  backups: {enabled: false, schedule: "47 * * * *", keep: 48, size: 40Gi, storageClass: ""}
   antiAffinity: preferred
   affinity: {}
   terminationGracePeriodSeconds: 30

@@ -40,6 +40,9 @@ class SimulatedCluster:
         self.objects.objects += [{"kind": "Secret", "metadata": {"name": c["spec"]["secretName"]}, "stringData": self.issue(c["spec"], 60)}
                                  for c in self.objects.of("Certificate") if ("Secret", c["spec"]["secretName"]) not in latest]
         self.objects.update()
+        for cron_job in self.objects.of("CronJob"):
+            job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "JOB_NAME"}, **cron_job["spec"]["jobTemplate"]}
+            (self.directory / f"{cron_job['metadata']['name']}.job").write_text(json.dumps(job))
 
     @property
     def stack_values(self):
@@ -115,6 +118,18 @@ class SimulatedCluster:
         """Runs a command in another container of the pod."""
         container = Pod(self.net, pod.name, pod.root, mounts, pod.user, pod.group, pod.host)
         assert container.start(os.path.relpath(command[0], "/usr/bin"), command[1:]).process.wait(PATIENCE_S) == 0, container.said()
+
+    def run_job(self, job):
+        """Runs a Job with the volume claims of the pod whose host name it has."""
+        spec = job["spec"]["template"]["spec"]
+        (pod,), (container,) = [pod for pod in self.edges + self.globals if pod.name == spec["hostname"]], spec["containers"]
+        assert container["image"] == pod.container["image"]
+        assert spec["securityContext"]["runAsUser"] == pod.user
+        assert ("affinity" in spec) == (pod.process.poll() is None)
+        claims = {f"{name}-{pod.name}": volume for name, volume in pod.volumes.items()}
+        volumes = {v["name"]: claims[v["persistentVolumeClaim"]["claimName"]] for v in spec["volumes"]}
+        self.run(pod, container["command"] + container["args"],
+                 [Mount(m["mountPath"], volumes[m["name"]]) for m in container["volumeMounts"]])
 
     def fire(self, name, severity, **login):
         for pod in self.edges:

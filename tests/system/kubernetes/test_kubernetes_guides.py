@@ -123,6 +123,7 @@ def test_the_examples_have_the_defaults_of_init(tmp_path):
     init_global["profiles"]["contacts"].remove("ntfy")
     init_global["rosters"][0]["contacts"] = ["phone"]
     for values in chart, stack_file("global"):
+        assert values["globalNode"]["backups"]["enabled"]
         config = values["globalNode"]["config"] | several["globalNode"]["config"]
         for key in init_global.keys() - {"globals", "cluster", "receivers", "users", "schedules", "teams", "access"}:
             assert config[key] == init_global[key], key
@@ -133,16 +134,42 @@ def test_the_examples_have_the_defaults_of_init(tmp_path):
             assert config[key] == init_edge[key], key
 
 
-def test_the_chart_without_cert_manager_pages_for_a_real_prometheus(tools, prometheus, tmp_path):
-    heading = "Issue certificates without cert-manager"
-    with reading(tools, tmp_path) as (reader, receiver):
-        (reader.directory / "push").write_text(blocks(CHART_GUIDE, heading, "sh")[0])
-        reader.run(CHART_GUIDE, heading, 1)
-        reader.write_chart_values()
-        reader.write("values.yaml", reader.read("values.yaml") | reader.example(CHART_GUIDE, heading))
-        reader.upgrade_chart()
-        reader.cluster.start()
-        check_prometheus(reader, receiver, prometheus)
+class TestChartWithoutCertManager:
+    @pytest.fixture(scope="class")
+    def chart(self, tools, tmp_path_factory):
+        heading = "Issue certificates without cert-manager"
+        with reading(tools, tmp_path_factory.mktemp("chart")) as (reader, receiver):
+            (reader.directory / "push").write_text(blocks(CHART_GUIDE, heading, "sh")[0])
+            reader.run(CHART_GUIDE, heading, 1)
+            reader.write_chart_values()
+            reader.write("values.yaml", reader.read("values.yaml") | reader.example(CHART_GUIDE, heading))
+            reader.upgrade_chart()
+            reader.cluster.start()
+            yield reader, receiver
+
+    def test_a_real_prometheus_scrapes_and_pages(self, chart, prometheus):
+        check_prometheus(*chart, prometheus)
+
+    def test_every_pod_is_backed_up_and_a_backup_restores_a_silence(self, chart):
+        def silences(body=None):
+            return request(f"http://{pod.address}:9193/api/v2/silences", body, user=f"alice:{PASSWORD}", timeout=PATIENCE_S)
+
+        reader, cluster = chart[0], chart[0].cluster
+        pod = cluster.globals[0]
+        ends_at = time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))
+        assert silences({"matchers": [{"name": "alertname", "value": "Noise", "isRegex": False}], "createdBy": "alice",
+                         "startsAt": "2026-01-01T00:00:00Z", "endsAt": ends_at, "comment": "planned work"})[0] == 200
+        for cron_job in cluster.objects.of("CronJob"):
+            cluster.run_job(cron_job["spec"]["jobTemplate"])
+        assert [len(os.listdir(p.volumes["backups"].folder)) for p in cluster.edges + cluster.globals] == [1] * 4
+        assert [p.stop() for p in cluster.edges + cluster.globals] == [0] * 4
+        for file in Path(pod.volumes["state"].folder).glob("tocsin.db*"):
+            file.unlink()
+        reader.run(CHART_GUIDE, "Restore a backup")
+        cluster.load()
+        cluster.run_job(*cluster.objects.of("Job"))
+        cluster.start_pod(pod)
+        assert "planned work" in str(silences()[1])
 
 
 def test_the_preview_lists_a_critical_alert_that_the_routes_discard_until_it_is_excluded(tools, tmp_path):

@@ -46,6 +46,7 @@ edge:
   args: [--data.retention=240h, --log.format=json]
   resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 4Gi}}
   persistence: {size: 20Gi, storageClass: fast, annotations: {example.org/backup: daily}}
+  backups: {enabled: true, schedule: "@daily", keep: 7, size: 100Gi, storageClass: slow}
   antiAffinity: required
   affinity:
     nodeAffinity:
@@ -76,6 +77,7 @@ globalNode:
   replicas: 3
   names: [g1, g2, g3]
   clusterSecret: tocsin-cluster
+  backups: {enabled: true}
   serviceAccount: {name: paging, automount: true}
   config:
     receivers:

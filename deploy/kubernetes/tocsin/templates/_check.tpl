@@ -18,6 +18,9 @@
 {{- end }}
 {{- end }}
 {{- range $key := list "edge" "globalNode" }}
+{{- if and ((index $v $key).backups).enabled (not (index $v $key).persistence.enabled) }}
+{{- fail (printf "%s.backups requires a persistent volume; set %s.persistence.enabled to true" $key $key) }}
+{{- end }}
 {{- $account := (index $v $key).serviceAccount | default dict }}
 {{- if and $account.annotations (not $account.create) }}
 {{- fail (printf "%s.serviceAccount.annotations requires create: true; to use an existing account, annotate it yourself" $key) }}

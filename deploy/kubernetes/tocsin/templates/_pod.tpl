@@ -20,7 +20,7 @@
 {{- with $affinity }}{{ toYaml . }}{{ end }}
 {{- end }}
 
-{{/* The settings that a tier's pods share with the pod that checks their configuration. */}}
+{{/* The settings that a tier's pods share with the pods of its Jobs. */}}
 {{- define "tocsin.podSettings" -}}
 {{- with .root.Values.image.pullSecrets }}
 imagePullSecrets:

@@ -209,6 +209,17 @@ spec:
         storageClassName: {{ . }}
         {{- end }}
         resources: {requests: {storage: {{ $v.persistence.size }}}}
+    {{- /* Only the CronJob mounts this volume. As a claim of the pod, it is created immediately and in the pod's zone. */}}
+    {{- if ($v.backups).enabled }}
+    - metadata:
+        name: backups
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $v.backups.storageClass | default $v.persistence.storageClass }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources: {requests: {storage: {{ $v.backups.size }}}}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- end }}
