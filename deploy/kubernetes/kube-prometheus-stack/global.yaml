@@ -18,7 +18,7 @@ globalNode:
       - {name: alice, contacts: {phone: "+491715550100"}, notify: [{receiver: sre-pager}]}
       - {name: bob, contacts: {phone: "+491715550101"}, notify: [{receiver: sre-pager}]}
     # To add someone without moving the current shift, use the editor,
-    # or also set a future date in the layer, as in joins: {carol: "2030-01-07"}.
+    # or also set a future date in the layer, as in joins: {carol: "YYYY-MM-DD"}.
     schedules:
       - {name: sre, time_zone: UTC, layers: [{users: [alice, bob], start: "2026-01-05 09:00", every: 1w}]}
     teams:

@@ -107,7 +107,7 @@ def test_the_examples_page_a_second_person_and_keep_the_shift_when_someone_joins
     assert paged_within_15_minutes() == ["alice", "alice", "bob"]
     (layer,) = config["schedules"][0]["layers"]
     config["users"].append({**config["users"][0], "name": "carol"})
-    layer |= {"users": [*layer["users"], "carol"], **yaml.safe_load(re.search("joins: {.*}", text)[0])}
+    layer |= {"users": [*layer["users"], "carol"], **yaml.safe_load(re.search("joins: {.*}", text)[0].replace("YYYY-MM-DD", "2026-01-26"))}
     assert paged_within_15_minutes()[0] == "alice"
 
 
