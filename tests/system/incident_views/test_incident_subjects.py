@@ -37,7 +37,9 @@ class Tier:
         self.world, self.url = world, world.url(f"{SITE}/e1" if on_standby else "g1")
         if on_standby:
             self.post(pod("first", "Earlier"))
-            world.link("/page", "?i=")  # By now, the edge has received the key for its own links.
+            earlier = wait_for("the first incident", PATIENCE_S, lambda: world.incidents("g1"))[0]["id"]
+            # The edge confirms an acknowledgement after a poll, whose response also has the key for the edge's own links.
+            wait_for("a confirmation", PATIENCE_S, lambda: world.ask("g1", f"/api/v1/incidents/{earlier}/ack", {})[0] == 200)
             self.post(pod("first", "Earlier", endsAt=datetime.datetime.now(datetime.UTC).isoformat()))
             world.kill("g1")
         self.post(pod("cart-1"))
