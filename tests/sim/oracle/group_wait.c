@@ -96,7 +96,9 @@ static void follow_alerts(struct watch *w)
     EACH_IN (w->audible, a) {
         int ends = w->posts[a]->t + w->record->org.group_wait;
 
-        shorten(wait, counts, ends, ends);
+        /* M2: the global tier cannot count from an alert that it has no way to receive. */
+        shorten(wait, w->paths->at[w->now].connected & w->posts[a]->nodes ? counts : MAYBE, ends,
+                ends);
         wait->is_received |= counts == YES && reaches_all_nodes(w, (int)a);
     }
 }
