@@ -1,5 +1,5 @@
-/* Derives the expected state of an incident from what senders and users did. The cited rules are in
- * docs/guarantees/rules.md. */
+/* Derives the expected state of an incident from what senders and users did. R1 to R9 are the rules
+ * in README.md. */
 #include "tests/sim/oracle/watch.h"
 
 enum {
@@ -97,6 +97,12 @@ static unsigned answered_alerts(struct watch *w, const struct message *m)
             (w->posts[a]->t <= m->t && !other_reading(w)) || w->declared.verb == CREATE)
             alerts |= ONE(a);
     }
+    /* M3: The edges report the end of a silence one after another, so a digest of that second may
+     * not count all of its alerts. */
+    EACH_IN (m->is_digest ? alerts & w->history[m->t - 1].suppressed & ~w->history[m->t].suppressed
+                          : 0,
+             a)
+        alerts &= other_reading(w) ? ~ONE(a) : EDGES;
     /* M9: Only a requested page stands for the suppressed firings. */
     EACH_IN (w->history[m->t].suppressed, a) {
         if (HAS(named_by_request(w, m->t), a))
