@@ -61,10 +61,12 @@ static uint64_t known_owner_count(const struct incident *i)
 }
 
 uint64_t named_record_message(const struct global *g, struct incident *i, const char *recipient,
-                              struct str key, const struct awaited_result *awaited)
+                              struct str key, const struct awaited_result *awaited,
+                              uint64_t retry_series)
 {
     struct message_fact fact = {.recipient = unconst(recipient),
                                 .sent_wall_ms = node_now(g).wall_ms,
+                                .retry_series = retry_series,
                                 .owner = known_owner_count(i),
                                 .run = i->facts.shared.at.run,
                                 .gaps = i->facts.shared.ends.gaps,
@@ -96,6 +98,7 @@ void named_record_reminder(const struct global *g, struct incident *i, const cha
     }
     fact.sent_wall_ms = node_now(g).wall_ms;
     fact.failed = false;
+    fact.retry_series = 0;
     fact.awaited = NULL;
     str_copy(fact.key, sizeof(fact.key), key);
     message_facts_record(&i->facts.messages, &fact);

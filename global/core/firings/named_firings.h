@@ -7,7 +7,8 @@
 /* Records a message that is sent now, and that lists or counts all firing alerts. Returns its
  * clock. `awaited` is NULL if the message's result will not be recorded. */
 uint64_t named_record_message(const struct global *g, struct incident *i, const char *recipient,
-                              struct str key, const struct awaited_result *awaited);
+                              struct str key, const struct awaited_result *awaited,
+                              uint64_t retry_series);
 /* Records a digest that only reminds the recipient of their last page, and so names the same
  * firings. */
 void named_record_reminder(const struct global *g, struct incident *i, const char *recipient,

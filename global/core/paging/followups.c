@@ -540,7 +540,7 @@ static const struct notice *build(void *g, struct outbox_message *outgoing, stru
 
     m->sent = timeline_reserve(g, m->incident);
     if (m->event == NOTICE_REOPENED)
-        (void)named_record_message(g, m->incident, m->to->target, str_from(m->to->key), NULL);
+        (void)named_record_message(g, m->incident, m->to->target, str_from(m->to->key), NULL, 0);
     outgoing->call.page_handle = service_page_handle(g, m->to, outgoing->call.arena);
     return followup_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
                            m->to_current_key, m->outgoing.call.arena);

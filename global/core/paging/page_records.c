@@ -1,5 +1,6 @@
 #include "global/core/paging/page_records.h"
 
+#include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "global/core/firings/named_firings.h"
 #include "global/core/incident/incident_table.h"
@@ -18,15 +19,31 @@ static bool is_last_try(const struct page *p, const struct message_fact *m)
            strcmp(m->recipient, p->target) == 0;
 }
 
+/* Returns 0 unless the page's last try has certainly failed. A series is named after its first
+ * failure, with a number that JSON represents exactly. */
+static uint64_t retry_series(const struct page *p)
+{
+    VEC_EACH (&p->incident->facts.messages, const struct message_fact, m) {
+        if (!m->failed || !is_last_try(p, m))
+            continue;
+        uint64_t id = hash_mix(str_hash(str_from(m->recipient)),
+                               hash_mix(m->clock, (uint64_t)m->sent_wall_ms));
+
+        return m->retry_series != 0 ? m->retry_series : (id >> 16) + 1;
+    }
+    return 0;
+}
+
 void page_record_try(struct global *g, struct page *p, struct str key)
 {
     struct awaited_result awaited = {.integration = (unsigned)p->integration};
+    uint64_t series = retry_series(p);
 
     page_record_result(g, p, MESSAGE_UNCONFIRMED);
     p->sent = timeline_reserve(g, p->incident);
     awaited.order_ms = p->sent.order_ms;
     str_copy(awaited.node, sizeof(awaited.node), str_from(node_name(g)));
-    p->message_clock = named_record_message(g, p->incident, p->target, key, &awaited);
+    p->message_clock = named_record_message(g, p->incident, p->target, key, &awaited, series);
     /* This change may be throttled, because the result usually follows within a second. */
     incident_alerts_changed(g, p->incident);
 }

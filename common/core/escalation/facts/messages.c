@@ -70,8 +70,26 @@ static bool merge_result(struct message_fact *known, const struct message_fact *
     return changed;
 }
 
+/* Removes the earlier retries of the message's series. Returns false if there is a later one. */
+static bool replace_retries(struct message_facts *l, const struct message_fact *m)
+{
+    for (size_t n = m->retry_series != 0 ? l->n : 0; n-- > 0;) {
+        int order = l->v[n].retry_series == m->retry_series ? message_cmp(&l->v[n], m) : 0;
+
+        if (order > 0)
+            return false;
+        if (order < 0) {
+            message_clear(&l->v[n]);
+            VEC_REMOVE(l, n);
+        }
+    }
+    return true;
+}
+
 static bool add(struct message_facts *l, const struct message_fact *m)
 {
+    if (!replace_retries(l, m))
+        return false;
     size_t at = l->n;
 
     while (at > 0 && message_cmp(&l->v[at - 1], m) > 0)
@@ -81,6 +99,7 @@ static bool add(struct message_facts *l, const struct message_fact *m)
         bool changed = firing_set_merge(&known->firings, &m->firings);
 
         changed |= RAISE(known->gaps, m->gaps);
+        changed |= RAISE(known->retry_series, m->retry_series); /* Older releases omit it. */
         return merge_result(known, m) || changed;
     }
     (void)VEC_PUSH(l);
@@ -151,6 +170,7 @@ static const struct json_field details[] = {
     JSON_FIELD(struct message_fact, "lap", run, .optional = true),
     JSON_FIELD(struct message_fact, "gaps", gaps, .optional = true),
     JSON_FIELD(struct message_fact, "failed", failed, .optional = true),
+    JSON_FIELD(struct message_fact, "retry", retry_series, .optional = true),
     JSON_FIELD(struct message_fact, "omits_ms", firings.omits_wall_ms, .optional = true),
 };
 
@@ -165,7 +185,7 @@ static void write_message(struct json_writer *w, const struct message_fact *m, b
     bool with_rows = with_firings && m->firings.rows.n > 0;
     bool is_first_run = m->owner == 0 && m->run == 0 && m->gaps == 0;
     bool with_details = with_rows || !is_first_run || m->failed || m->firings.omits_wall_ms != 0 ||
-                        m->awaited != NULL;
+                        m->awaited != NULL || m->retry_series != 0;
 
     json_open_array(w);
     json_add_str(w, str_from(m->recipient));

@@ -28,6 +28,10 @@ struct message_fact {
     int64_t sent_wall_ms;
 
     uint64_t clock; /* Greater than the clock of each message that its sender knew. */
+    /* Identifies a series of retries that each followed a failure, or is 0. Only the latest retry
+     * is kept, so that the outage of a provider does not displace the messages that have arrived.
+     */
+    uint64_t retry_series;
     uint64_t owner; /* The incident's number of owner changes. */
     unsigned run;
     unsigned gaps; /* The number of the incident's gaps that preceded the message. */

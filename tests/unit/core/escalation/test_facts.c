@@ -50,6 +50,8 @@ static struct message_facts draw(struct rand *r)
                                  .failed = rand_below(r, 4) == 0};
         struct awaited_result awaited = {"g1", 1, START};
 
+        if (recipient[0] == 'b' && l.n > 0) /* All copies of a message are in the same series. */
+            m.retry_series = l.v[l.n - 1].clock % 3;
         m.unconfirmed = !m.failed && rand_below(r, 2) == 0;
         m.awaited = m.unconfirmed && rand_below(r, 2) == 0 ? &awaited : NULL;
         for (uint64_t k = rand_below(r, 3); k > 0; k--) {
