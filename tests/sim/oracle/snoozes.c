@@ -14,13 +14,26 @@ static int snooze_end(const struct watch *w, int alert)
     return ends;
 }
 
-unsigned snoozed_alerts(const struct watch *w)
+static unsigned snoozed_at(const struct watch *w, int t)
 {
     unsigned alerts = 0;
 
     EACH_IN (EDGES, a)
-        alerts |= snooze_end(w, (int)a) > w->now ? ONE(a) : 0;
+        alerts |= snooze_end(w, (int)a) > t ? ONE(a) : 0;
     return alerts;
+}
+
+unsigned snoozed_alerts(const struct watch *w)
+{
+    return snoozed_at(w, w->now);
+}
+
+/* An answer replaces only the snoozes that had ended when a global node sent its message. */
+static unsigned kept_snoozed(const struct watch *w, const struct event *e)
+{
+    const struct message *m = e->verb == ANSWER ? &w->record->messages.v[e->message] : NULL;
+
+    return snoozed_at(w, m != NULL && m->node >= G1 ? m->t : w->now);
 }
 
 void snoozes_note_answer(struct watch *w, const struct event *e, unsigned alerts)
@@ -31,7 +44,7 @@ void snoozes_note_answer(struct watch *w, const struct event *e, unsigned alerts
     w->last_answered = alerts;
     if (w->ack == NULL && w->aside.ack == NULL)
         w->snoozes_n = 0;
-    snoozes_forget(w, alerts & ~snoozed_alerts(w));
+    snoozes_forget(w, alerts & ~kept_snoozed(w, e));
     if (e->span == 0 || w->snoozes_n == ARRAY_SIZE(w->snoozes))
         return;
     EACH_IN (alerts & ~answered, a)
