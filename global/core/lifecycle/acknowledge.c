@@ -96,7 +96,9 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     else if (scope.viewed.n == 0)
         named_add_known(g, i, &a->firings);
     viewed_add(g, i, scope.viewed, &a->firings);
-    a->message_wall_ms = scope.sent_wall_ms;
+    a->message_wall_ms = scope.sent_wall_ms == 0 && scope.message != NULL
+                             ? scope.message->sent_wall_ms
+                             : scope.sent_wall_ms;
     a->gaps = shared->ends.gaps;
     a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&shared->acks) &&
                       ack_coverage_lacks_any(g, i, &a->firings, false);

@@ -166,11 +166,13 @@ const struct ack *ack_list_snooze_of(const struct ack_list *l, uint64_t acks)
     VEC_EACH (l, const struct ack, a) {
         if (!is_active_in(l, acks, a) || (first != NULL && ack_cmp(a, first) < 0))
             continue;
-        newest_wall_ms = max_i64(newest_wall_ms, a->at_wall_ms);
+        newest_wall_ms =
+            max_i64(newest_wall_ms, a->message_wall_ms != 0 ? a->message_wall_ms : a->at_wall_ms);
         if (a->snooze_ms > 0 && (ret == NULL || ends_later(a, ret)))
             ret = a;
     }
-    /* An acknowledgement after the end of the snooze replaces it. */
+    /* An acknowledgement after the end of the snooze replaces it, unless it answers a message from
+     * before that end, which showed the firing as snoozed. */
     return ret != NULL && newest_wall_ms < snooze_end_wall(ret) ? ret : NULL;
 }
 
