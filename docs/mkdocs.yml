@@ -41,6 +41,7 @@ nav:
   - On call:
       - on-call/respond.md
       - on-call/manual-incidents.md
+      - on-call/web-interface.md
       - on-call/tocsinctl.md
       - on-call/digests.md
       - on-call/outages.md
@@ -106,10 +107,11 @@ nav:
       - operate/senders.md
   - Troubleshoot:
       - operate/troubleshooting.md
+      - operate/receivers.md
       - operate/alarms.md
       - operate/runbooks.md
   - Guarantees:
-      - guarantees/rules.md
+      - guarantees/promises.md
       - operate/high-availability.md
       - guarantees/exceptions.md
       - operate/security.md

@@ -8,7 +8,7 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 NAVIGATION = yaml.load((DOCS / "mkdocs.yml").read_text(), yaml.BaseLoader)["nav"]
 SECTIONS = {title: names for section in NAVIGATION for title, names in section.items()}
 FOR_CONTRIBUTORS = ("contributors.md", "ARCHITECTURE.md", "HACKING.md", "glossary.md", "performance.md", "formats/", "decisions/",
-                    "internals/")
+                    "internals/", "guarantees/rules.md")
 
 
 def words(name):
@@ -28,3 +28,7 @@ def test_a_guide_outside_the_navigation_only_points_to_another_one():
 def test_the_index_links_to_every_document_of_the_manual():
     index = (DOCS / "index.md").read_text()
     assert [name for names in SECTIONS.values() for name in names if name != "index.md" and f"]({name})" not in index] == []
+
+
+def test_the_manual_does_not_link_to_the_internals():
+    assert [name for names in SECTIONS.values() for name in names if "internals/" in (DOCS / name).read_text()] == []

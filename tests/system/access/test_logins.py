@@ -159,7 +159,7 @@ def test_prometheus_without_a_password_raises_an_alarm_until_it_follows_the_guid
     os.makedirs(fetched, exist_ok=True)
     subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_prometheus "$1"', "fetch", fetched], check=True, cwd=ROOT)
     anonymous = prometheus_example(cluster, "setup.md")
-    with_password = prometheus_example(cluster, "../internals/access.md", "basic_auth:")
+    with_password = prometheus_example(cluster, "authentication.md", "basic_auth:")
     with_token = prometheus_example(cluster, "authentication.md", "authorization:")
     rules = "global: {evaluation_interval: 1s}\nrule_files: [rules.yml]\n"
     hashed = bcrypt("sesame")
