@@ -90,21 +90,24 @@ void ends_find_earlier(struct incident *i)
         gaps_open_first(i, max_i64(a->mirror_ended_mono_ms, a->alert_ended_mono_ms));
 }
 
-static void begin_firings(const struct global *g, struct incident *i, int64_t after_mono_ms)
+static void begin_firings(const struct global *g, struct incident *i, int64_t after_mono_ms,
+                          struct out *out)
 {
     struct report *report;
 
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         if (report->firing.previous.to_mono_ms < after_mono_ms &&
-            report->firing.episode.from_mono_ms >= after_mono_ms)
+            report->firing.episode.from_mono_ms >= after_mono_ms) {
             episodes_begin_firing(report);
+            report_put(g, report, out);
+        }
         if (i->unnamed_since_mono_ms == 0)
             i->unnamed_since_mono_ms = new_alert_since_mono(g, report);
     }
 }
 
 void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
-                 bool notified)
+                 bool notified, struct out *out)
 {
     const struct report *report = gap->ended_by;
     bool is_known = report != NULL && ends_include(i, report);
@@ -118,7 +121,7 @@ void ends_record(struct global *g, struct incident *i, const struct incident_gap
     i->refired_mono_ms = gap->to_mono_ms;
     i->flapping |= notified;
     if (notified)
-        begin_firings(g, i, gap->to_mono_ms);
+        begin_firings(g, i, gap->to_mono_ms, out);
     if (report != NULL) {
         fact.stream = str_from(report->stream->uuid);
         fact.episode = (struct episode_id){report->s.epoch, report->firing.last.episode};

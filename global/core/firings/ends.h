@@ -10,7 +10,7 @@
 
 /* Records a gap, unless another node has done so. `notified` means that it ended the firings. */
 void ends_record(struct global *g, struct incident *i, const struct incident_gap *gap,
-                 bool notified);
+                 bool notified, struct out *out);
 /* Returns whether the report is firing, and its last episode has kept the incident open (M9). */
 bool report_rules_out_gap(const struct report *report);
 /* Returns whether a node has recorded the gap before the report's last episode. */

@@ -130,7 +130,7 @@ static void fire_again(struct global *g, struct incident *i, const struct report
         .to_mono_ms = report != NULL ? report->firing.episode.from_mono_ms : node_now(g).mono_ms};
 
     if (notified || report == NULL)
-        ends_record(g, i, &gap, notified || gap_ends_firings(g, i, gap_ms));
+        ends_record(g, i, &gap, notified || gap_ends_firings(g, i, gap_ms), out);
     continues |= !notified && report != NULL &&
                  report->firing.previous.to_mono_ms == gap.to_mono_ms && report->s.gap_in_doubt;
     /* M9: suppressed alerts do not make the incident flap. */
@@ -382,7 +382,8 @@ static void judge_gap(struct global *g, struct incident *i, const struct inciden
     } else if (may_record_gap(g, i, report)) {
         gaps_close(i, gap->to_mono_ms);
         if (!ends_include(i, report))
-            ends_record(g, i, gap, !gap->is_partial && gap_ends_firings(g, i, gap->longest_ms));
+            ends_record(g, i, gap, !gap->is_partial && gap_ends_firings(g, i, gap->longest_ms),
+                        out);
         if (i->reopened_mono_ms < gap->to_mono_ms)
             i->reopened_mono_ms = node_now(g).mono_ms;
     } else {
@@ -632,7 +633,7 @@ static void note_missed_firing(struct global *g, struct report *report, struct o
         ends_record(g, i,
                     &(struct incident_gap){.ended_by = report,
                                            .to_mono_ms = report->firing.episode.from_mono_ms},
-                    gap_ends_firings(g, i, pause_ms));
+                    gap_ends_firings(g, i, pause_ms), out);
     gaps_add_episode(i, report->firing.episode);
     if (ends_include(i, report))
         gaps_close(i, report->firing.episode.to_mono_ms);

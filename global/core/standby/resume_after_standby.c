@@ -329,7 +329,7 @@ static bool is_refired(const struct standby_report *d, const struct report *repo
 
 /* Records a gap from before the incident opened here, which only the site's edges have seen. */
 static bool record_gap_at_site(struct global *g, struct incident *i, const struct report *report,
-                               const struct standby_report *d)
+                               const struct standby_report *d, struct out *out)
 {
     const struct report *other;
 
@@ -343,7 +343,7 @@ static bool record_gap_at_site(struct global *g, struct incident *i, const struc
     ends_record(g, i,
                 &(struct incident_gap){.ended_by = ends_include(i, report) ? NULL : report,
                                        .to_mono_ms = report->firing.episode.from_mono_ms},
-                false);
+                false, out);
     return i->facts.shared.ends.gaps > i->facts.shared.ends.notified;
 }
 
@@ -380,7 +380,7 @@ static bool cover_report(struct global *g, struct incident *i, const struct repo
     if (a->revoked || !a->bounded)
         return changed;
     if (is_refired(d, report))
-        changed |= record_gap_at_site(g, i, report, d);
+        changed |= record_gap_at_site(g, i, report, d, out);
     else if (report->firing.episode.from_mono_ms <= d->ack_mono_ms ||
              episode_id_cmp(f.first, f.last) == 0)
         changed |= add_episode(i, a, report);
