@@ -114,6 +114,11 @@ static bool covers_all(const struct global_config *c, const struct silence *s)
     return !silence_has_team_record(s) && login_is_authorized(c, silence_author(c, s), c->root);
 }
 
+static bool may_cover_whole_site(const struct global_config *c, const struct silence *s)
+{
+    return uses_site_grant(c, s) || login_is_authorized(c, silence_author(c, s), c->root);
+}
+
 bool silence_is_within(const struct global_config *c, const struct silence *s,
                        const bool *authorized)
 {
@@ -140,7 +145,7 @@ void silence_teams_write(struct json_writer *w, const struct global_config *c,
 
     json_put_nonempty(w, "granted_site", silence_granted_site(s));
     if (covers_all(c, s) ||
-        (uses_site_grant(c, s) && str_eq(site_record(s), STR(SILENCE_TEAMS_ALL))))
+        (may_cover_whole_site(c, s) && str_eq(site_record(s), STR(SILENCE_TEAMS_ALL))))
         return;
     covered = silence_teams(c, s, a);
     json_key_array(w, "teams");
@@ -169,6 +174,20 @@ void silence_record_teams(struct silence *s, const struct silence *edited,
     s->annotations = labels_with(a, s->annotations, STR(SILENCE_TEAMS), buf_take(&names, a));
 }
 
+/* Removes the teams for which the author has no role from the site record, so that a later role or
+ * grant does not widen the silence. */
+static void narrow_site_record(struct silence *s, const struct global_config *c, struct arena *a)
+{
+    const bool *authority = login_authorized_teams(c, silence_author(c, s), a);
+    struct buf names = BUF_EMPTY;
+
+    for (size_t i = 0; i < c->teams_n; i++) {
+        if (authority[i] && site_record_allows(s, &c->teams[i]))
+            buf_add_fmt(&names, "%s" STR_FMT, names.n > 0 ? "," : "", STR_ARG(c->teams[i].name));
+    }
+    s->annotations = labels_with(a, s->annotations, STR(SILENCE_SITE_TEAMS), buf_take(&names, a));
+}
+
 void silence_record_site(struct silence *s, const struct silence *edited,
                          const struct global_config *c, struct arena *a)
 {
@@ -182,4 +201,6 @@ void silence_record_site(struct silence *s, const struct silence *edited,
         teams = silence_has_team_record(s) ? labels_get(s->annotations, STR(SILENCE_TEAMS))
                                            : STR(SILENCE_TEAMS_ALL);
     s->annotations = labels_with(a, s->annotations, STR(SILENCE_SITE_TEAMS), arena_str(a, teams));
+    if (teams.n > 0 && !may_cover_whole_site(c, s))
+        narrow_site_record(s, c, a);
 }

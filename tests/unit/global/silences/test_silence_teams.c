@@ -469,10 +469,44 @@ static void a_later_site_grant_does_not_widen_a_silence(void **state UNUSED)
     world_clear(&w);
 }
 
+#define SITE_GRANT(users) \
+    PAT_IN_PLAT \
+        "access: {accounts: [rita, pat, quinn, hands], grants: [{sites: [fra1], users: [" users \
+        "]}]}"
+
+static void an_editor_without_the_grant_keeps_only_their_own_teams(void **state UNUSED)
+{
+    struct world w;
+    const char *id;
+
+    world_init_config(&w, "g1", SITE_GRANT("hands"));
+    id = create(&w, "hands", SITE, "");
+    reload(&w, SITE_GRANT("quinn"));
+    (void)create(&w, "pat", SITE, id);
+    reload(&w, SITE_GRANT("pat"));
+    assert_true(mutes(&w, "plat"));
+    assert_false(mutes(&w, "quiet"));
+    world_clear(&w);
+}
+
+static void a_root_members_edit_keeps_all_teams_at_the_site(void **state UNUSED)
+{
+    struct world w;
+
+    world_init_config(&w, "g1", SITE_GRANT("hands"));
+    (void)create(&w, "rita", SITE, create(&w, "hands", SITE, ""));
+    assert_true(mutes(&w, "quiet"));
+    assert_lacks(world_answer(&w, request_as(&w, "rita", "GET", "/api/v1/silences", ""))->body,
+                 "\"teams\"");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_site_grant_covers_only_alerts_from_edges),
+        cmocka_unit_test(an_editor_without_the_grant_keeps_only_their_own_teams),
+        cmocka_unit_test(a_root_members_edit_keeps_all_teams_at_the_site),
         cmocka_unit_test(a_later_site_grant_does_not_widen_a_silence),
         cmocka_unit_test(configuration_changes_add_no_teams),
         cmocka_unit_test(a_silence_for_all_teams_shrinks_with_its_author),
