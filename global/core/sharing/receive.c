@@ -1,5 +1,6 @@
 #include "global/core/sharing/receive.h"
 
+#include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/schema/scalar.h"
@@ -28,7 +29,13 @@ struct snapshots *snapshots_new(void)
 
 uint64_t snapshots_version(const struct global *g)
 {
-    return node_modules(g)->snapshots->version;
+    uint64_t version = node_modules(g)->snapshots->version;
+
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (s->snapshot != NULL && !stream_connected(s))
+            version = hash_mix(version, s->number);
+    }
+    return version;
 }
 
 static size_t memory_used(const struct global *g)
@@ -48,11 +55,18 @@ bool snapshot_is_fresh(const struct global *g, const struct stream *s)
 
 void snapshots_on_heartbeat(struct global *g, struct stream *s)
 {
-    if (s->snapshot == NULL || (s->capabilities & CAN_SNAPSHOTS) != 0)
+    struct stream *edge;
+
+    if ((s->capabilities & CAN_SNAPSHOTS) != 0)
         return;
-    edge_snapshot_free(s->snapshot);
-    s->snapshot = NULL;
-    node_modules(g)->snapshots->version++;
+    TAILQ_FOREACH (edge, &s->site->streams, site_link) {
+        if (edge->snapshot == NULL || !stream_same_group(edge, s) ||
+            (edge != s && stream_live(edge)))
+            continue;
+        edge_snapshot_free(edge->snapshot);
+        edge->snapshot = NULL;
+        node_modules(g)->snapshots->version++;
+    }
 }
 
 static void begin_series(struct stream *s, const struct snapshot_part *p)

@@ -16,10 +16,10 @@ struct stream;
 
 struct snapshots *snapshots_new(void); /* Release it with free(). */
 void snapshot_request(struct global *g, const struct engine_request *r, struct out *out);
-/* Forgets the edge's snapshot if the edge has stopped sharing. */
+/* If the edge does not share, forgets its snapshot and those of the silent edges of its group. */
 void snapshots_on_heartbeat(struct global *g, struct stream *s);
 /* Returns whether the edge is in contact, and has recently confirmed its snapshot. */
 bool snapshot_is_fresh(const struct global *g, const struct stream *s);
-/* Returns a number that changes whenever an edge changes the records. */
+/* Returns a number that changes whenever an edge changes the records, disconnects or reconnects. */
 uint64_t snapshots_version(const struct global *g);
 void snapshots_metrics(const struct global *g, struct metrics *m);

@@ -2,12 +2,19 @@
 
 #include "global/core/node/node.h"
 #include "global/core/sharing/receive.h"
+#include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_site_tables.h"
 
-static bool is_newer(struct site_record a, struct site_record b)
+/* Connected edges report in turns, so the time of their reports must not decide between them. */
+static bool is_preferred(struct site_record a, struct site_record b)
 {
     if (a.entry->inherited != b.entry->inherited)
         return b.entry->inherited;
+    if (stream_connected(a.stream) != stream_connected(b.stream))
+        return stream_connected(a.stream);
+    if (stream_connected(a.stream))
+        return a.entry->omitted > b.entry->omitted ||
+               (a.entry->state == SNAPSHOT_ACTIVE && b.entry->state != SNAPSHOT_ACTIVE);
     return a.stream->snapshot->received_mono_ms > b.stream->snapshot->received_mono_ms;
 }
 
@@ -31,7 +38,7 @@ static size_t merge(struct site_record *to, struct site_union old, const struct 
 
             if (!is_same(other, r))
                 to[n++] = other;
-            else if (!is_newer(r, other))
+            else if (!is_preferred(r, other))
                 r = other;
         }
         to[n++] = r;
@@ -87,6 +94,8 @@ static struct sharing_status group_status(const struct global *g, const struct s
     TAILQ_FOREACH (s, &of->site->streams, site_link) {
         struct sharing_status edge = edge_sharing_status(g, s);
 
+        if (edge.state == SHARING_NO_DATA && !stream_live(s) && !group_silent(s))
+            continue; /* The remaining edges determine whether the group shares. */
         if (stream_same_group(s, of) &&
             (edge.state > best.state || (edge.state == best.state && edge.age_ms < best.age_ms)))
             best = edge;

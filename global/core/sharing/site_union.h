@@ -32,7 +32,8 @@ struct sharing_status {
     int64_t age_ms; /* -1 if there is no data. */
 };
 
-/* Returns each record once, from the edge that has reported last. */
+/* Returns each record once. An alert is active if it is active at any connected edge. If none of
+ * its edges is connected, the latest report applies. */
 struct site_union site_union_of(const struct site *site, struct arena *a);
 struct sharing_status edge_sharing_status(const struct global *g, const struct stream *s);
 struct sharing_status site_sharing_status(const struct global *g, const struct site *site);

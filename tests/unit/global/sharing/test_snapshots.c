@@ -22,6 +22,7 @@
 static struct world w;
 static struct test_edge {
     struct driver d;
+    const char *group;    /* NULL for the main group. */
     size_t served, bytes; /* The requests that were looked at, and the size of all parts. */
     bool is_cut, loses_responses, loses_batches;
 } edges[2];
@@ -49,8 +50,8 @@ static void serve(struct test_edge *e, struct driver_send s)
         return;
     e->bytes += is_part ? s.body.n : 0;
     if (!e->is_cut && !(e->loses_batches && strcmp(what, "batches") == 0)) {
-        const struct answer *a =
-            world_answer(&w, world_post(&w, e == edges ? fra_e1 : fra_e2, what, s.body.p));
+        const struct peer from = {"fra1", e == edges ? "e1" : "e2", e->group};
+        const struct answer *a = world_answer(&w, world_post(&w, from, what, s.body.p));
 
         d.outcome = is_part && e->loses_responses ? SEND_AMBIGUOUS : SEND_ANSWERED;
         d.status = a->status;
@@ -71,11 +72,13 @@ static void run(int seconds)
     }
 }
 
-static int setup(void **state UNUSED)
+/* The initial state is the group of the second edge. */
+static int setup(void **state)
 {
     world_init(&w);
     start_edge(0, SHARING, UUID_A);
     start_edge(1, SHARING, UUID_B);
+    edges[1].group = *state;
     run(SETTLE_S);
     return 0;
 }
@@ -181,6 +184,53 @@ static void a_peer_supersedes_a_dead_edge(void **state UNUSED)
     edges[0].is_cut = false;
     run(30);
     assert_contains(ALERTS(""), TOTAL(3));
+}
+
+static void an_alert_is_active_if_any_connected_edge_says_so(void **state UNUSED)
+{
+    post(0, "Fan", 1, FIRING);
+    post(1, "Fan", 1, FIRING);
+    run(7);
+    silence("Fan");
+    for (unsigned n = 1; n <= 4; n++) { /* The edges take turns at reporting last. */
+        post(n % 2, "Other", n, FIRING);
+        run(6);
+        assert_contains(ALERTS("&filter=alertname=Fan"), TOTAL(1) "\"active\":1");
+    }
+    edges[1].is_cut = true;
+    run(30);
+    assert_contains(ALERTS("&filter=alertname=Fan"), TOTAL(1) "\"active\":0");
+}
+
+static void a_group_does_not_supersede_another(void **state UNUSED)
+{
+    post(0, "Fan", 1, FIRING);
+    post(1, "Disk", 2, FIRING);
+    run(10);
+    assert_contains(SITES(), STATE("current"));
+    edges[1].is_cut = true;
+    run(60);
+    assert_contains(ALERTS(""), TOTAL(3));
+    assert_contains(SITES(), STATE("stale"));
+    world_restart(&w);
+    run(30);
+    assert_contains(ALERTS(""), TOTAL(1));
+    assert_contains(SITES(), STATE("partial"));
+}
+
+static void turning_sharing_off_also_removes_a_dead_peers_alerts(void **state UNUSED)
+{
+    post(0, "Fan", 1, FIRING);
+    run(10);
+    edge_reconfigure(&edges[1].d, AM, FEDERATION);
+    run(30);
+    assert_contains(ALERTS(""), TOTAL(1));
+    edges[0].is_cut = true;
+    run(60);
+    assert_contains(SITES(), STATE("stale"));
+    run(60);
+    assert_contains(ALERTS(""), TOTAL(0));
+    assert_contains(SITES(), STATE("off"));
 }
 
 static void a_dark_site_keeps_its_data_until_the_node_restarts(void **state UNUSED)
@@ -387,12 +437,17 @@ static void parts_are_limited_and_are_not_contact(void **state UNUSED)
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST_TWO_GROUPS(name) \
+    cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, (char[]){"storage"})
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_union_appears_within_30_seconds),
         TEST(a_peer_supersedes_a_dead_edge),
+        TEST_TWO_GROUPS(an_alert_is_active_if_any_connected_edge_says_so),
+        TEST_TWO_GROUPS(a_group_does_not_supersede_another),
+        TEST(turning_sharing_off_also_removes_a_dead_peers_alerts),
         TEST(a_dark_site_keeps_its_data_until_the_node_restarts),
         TEST(an_unsettled_edge_does_not_empty_the_list),
         TEST(the_settings_limit_what_leaves_the_site),
