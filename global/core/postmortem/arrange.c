@@ -52,6 +52,15 @@ static int64_t last_resolve(const struct postmortem *p)
     return wall_ms;
 }
 
+static bool involves_site(const struct postmortem *p, struct str name)
+{
+    for (size_t n = 0; n < p->incidents_n; n++) {
+        if (p->incidents[n].alarm_site.n > 0 && str_eq(p->incidents[n].alarm_site, name))
+            return true;
+    }
+    return find_site(p, name) != NULL;
+}
+
 static bool is_relevant(const struct postmortem *p, const struct postmortem_event *e)
 {
     if (max_i64(e->at_wall_ms, e->noticed_wall_ms) < p->request->since_wall_ms ||
@@ -59,7 +68,7 @@ static bool is_relevant(const struct postmortem *p, const struct postmortem_even
         return false;
     if (e->incident != NULL)
         return true;
-    return find_site(p, e->site) != NULL && e->noticed_wall_ms >= p->incidents[0].opened_wall_ms &&
+    return involves_site(p, e->site) && e->noticed_wall_ms >= p->incidents[0].opened_wall_ms &&
            e->at_wall_ms <= last_resolve(p);
 }
 

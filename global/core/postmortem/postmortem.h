@@ -18,6 +18,7 @@
 struct postmortem_incident {
     struct str id, title, team;
     int64_t opened_wall_ms, resolved_wall_ms; /* The latter is TIME_NEVER if it is open. */
+    struct str alarm_site; /* The `site` label of an incident that has no alerts from edges. */
 };
 
 enum postmortem_kind {

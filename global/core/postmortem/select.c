@@ -5,6 +5,7 @@
 #include "common/core/api/http_params.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/listing/timeline_merge.h"
@@ -191,6 +192,8 @@ static void copy_incident(const struct global *g, struct postmortem *p, const st
                                        .opened_wall_ms = i->opened_wall_ms,
                                        .resolved_wall_ms =
                                            i->facts.resolved ? i->resolved_wall_ms : TIME_NEVER};
+    if (i->system != NULL)
+        to->alarm_site = arena_str(a, labels_get(i->system->labels, STR("site")));
     VEC_EACH (&entries, const struct gathered_entry, e)
         copy_entry(p, to, &e->event);
     postmortem_mark_escalations(p, first);

@@ -83,8 +83,9 @@ def test_a_dark_site_keeps_its_last_alerts(c):
     assert c.site("lon1")["roster"] == [{"user": "lola"}]
 
 
-def test_the_postmortem_dates_an_outage_at_the_last_contact(c):
-    incident = next(i for i in c.incidents("g1", "?team=storage") if i["title"] == "DiskFull")
+@pytest.mark.parametrize(("team", "title"), [("storage", "DiskFull"), ("root", "TocsinSiteSilent lon1")])
+def test_the_postmortem_dates_an_outage_at_the_last_contact(c, team, title):
+    incident = wait_for(title, PATIENCE_S, lambda: [i for i in c.incidents("g1", f"?team={team}") if i["title"] == title], every=1)[0]
 
     def outages():
         events = json.loads(c.tocsinctl("postmortem", incident["id"], "-o", "json").stdout)["events"]
