@@ -88,15 +88,23 @@ static int make_body(const struct cli_args *a, struct arena *arena, struct buf *
 
 static void print_preview(struct json_object *o, FILE *to)
 {
-    uint64_t alerts = am_count_of(o, "alerts"), others = am_count_of(o, "of_other_teams");
+    struct json_object *local = json_find_nocase(o, "local");
+    uint64_t alerts = am_count_of(o, "alerts");
+    uint64_t others = am_count_of(o, "of_other_teams") + am_count_of(local, "of_other_teams");
 
     (void)fprintf(to, "the maintenance window covers %llu currently firing alert%s\n",
                   (unsigned long long)alerts, alerts == 1 ? "" : "s");
     JSON_EACH (am_list_of(o, "incidents"), it)
         table_print_line(to, "  %s (%s)", am_text_of(it.o, "title").p, am_text_of(it.o, "team").p);
+    if (local != NULL && am_flag_of(o, "at_edges", true))
+        (void)fprintf(to, "local alerts covered at the sites: %s%llu\n",
+                      am_flag_of(local, "incomplete", false) ? "at least " : "",
+                      (unsigned long long)am_count_of(local, "alerts"));
     if (others > 0)
         (void)fprintf(to, "not silenced: %llu matching alert%s that belong%s to other teams\n",
                       (unsigned long long)others, others == 1 ? "" : "s", others == 1 ? "s" : "");
+    if (am_text_of(o, "hint").n > 0)
+        table_print_line(to, "%s", am_text_of(o, "hint").p);
     if (!am_flag_of(o, "at_edges", true))
         (void)fprintf(
             to,

@@ -4,6 +4,7 @@ import * as matchers from "../lib/matchers.js";
 import { callApi, count, element } from "../lib/page.js";
 import { nodeLink } from "../status/sharing.js";
 import { edge } from "../tier.js";
+import { sentence } from "../lib/ui.js";
 
 /** @typedef {import("../alerts/alerts.js").List} List */
 
@@ -54,7 +55,7 @@ export async function edgeFormLinks(wanted) {
  * @returns {Promise<(Node | string)[]>}
  */
 async function globalPreview(wanted, id, annotations) {
-  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[], at_edges: boolean,
+  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[], at_edges: boolean, hint?: string,
    *   local?: {alerts: number, of_other_teams: number, incomplete: boolean}}} */
   const found = await callApi("api/v1/silences/preview", { ...(id ? { id } : {}), matchers: wanted.map(matchers.parse), createdBy: "", comment: "",
     annotations, startsAt: new Date(now()).toISOString(), endsAt: new Date(now() + 3600e3).toISOString() });
@@ -68,6 +69,7 @@ async function globalPreview(wanted, id, annotations) {
     ...(found.teams ? [scope(found.teams)] : []),
     ...(others ? [others === 1 ? "1 matching alert belongs to another team and is not silenced."
       : `${others} matching alerts belong to other teams and are not silenced.`] : []),
+    ...(found.hint ? [sentence(found.hint)] : []),
   ].join(" ");
   return [text, ...(local && (local.of_other_teams || !found.at_edges) ? await edgeFormLinks(wanted) : [])];
 }

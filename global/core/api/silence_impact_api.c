@@ -176,6 +176,8 @@ void global_silences_preview(struct global *g, const struct engine_request *r, s
              kv_bool("at_edges", silence_scope(node_config(g), silence_teams(node_config(g), &s, a),
                                                &s.sets[0], a, &sets, &n)));
     put_local_matches(w, local);
+    if (others + local.others > 0)
+        json_put_nonempty(w, "hint", site_grant_hint(g, &s, a));
     add_incidents(w, g, &s);
     add_next_occurrences(w, g, &s, a);
     silence_teams_write(w, node_config(g), &s);

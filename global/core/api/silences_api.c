@@ -132,8 +132,7 @@ struct str global_silence_edit_error(const struct global *g, const struct silenc
         STR_ARG(s->created_by));
 }
 
-/* Explains how the author's site grant is used, unless there is none or the silence uses it. */
-static struct str site_grant_hint(const struct global *g, const struct silence *s, struct arena *a)
+struct str site_grant_hint(const struct global *g, const struct silence *s, struct arena *a)
 {
     struct str_list sites = subject_sites(node_config(g), silence_author(node_config(g), s), a);
 

@@ -29,6 +29,9 @@ struct str global_silence_edit_error(const struct global *g, const struct silenc
                                      struct str_list sites, const bool *authorized,
                                      struct arena *a);
 
+/* Explains how the author's site grant is used, unless there is none or the silence uses it. */
+struct str site_grant_hint(const struct global *g, const struct silence *s, struct arena *a);
+
 /* Parses and validates the silence in a POST body, and checks that the logged-in user may create it
  * and that it can match some alert. On success, *ret has compiled matchers and the user as its
  * author, and the caller must release it with silence_clear. On failure, sends an error response

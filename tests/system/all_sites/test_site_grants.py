@@ -79,6 +79,16 @@ def test_a_silence_warns_about_the_local_alerts_that_it_misses(c):
     assert created["warning"].startswith("1 matching alert is not silenced")
 
 
+def test_the_cli_preview_counts_local_alerts_and_explains_the_grant(c):
+    def preview(*matchers):
+        url = c.global_url("g1", credentials=True).replace(f"//{USER}:", "//frank:")
+        return c.tocsinctl("maintenance", "preview", "LinkDown", *matchers, "--global.url", url).stdout
+
+    assert preview("site=fra1").endswith("local alerts covered at the sites: 3\n")
+    without_site = preview()
+    assert "not silenced: 6 matching alerts" in without_site and 'site="fra1"' in without_site
+
+
 def test_only_holders_and_root_members_edit_the_silence(c):
     edit = silence(site="fra1", rack="r12") | {"id": c.rack}
     assert [covered(c, user, edit) for user in (USER, "remote-hands", "anouk", "wei")] == [6, 6, 0, 0]
