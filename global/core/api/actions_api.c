@@ -17,6 +17,7 @@
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/targets.h"
+#include "global/core/sites/stream_site_tables.h"
 
 /* Parses the comment in the request body into ret->text. See request_read_comment. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
@@ -187,9 +188,28 @@ void action_targets_list(struct global *g, const struct engine_request *r, struc
     out_reply_json(out, r->id, 200, json_finish(w));
 }
 
+/* Returns the first site with firing alerts for which the user has a grant, or "". */
+static struct str granted_site(const struct global *g, struct subject user,
+                               const struct incident *i, struct arena *a)
+{
+    struct str_list granted = subject_sites(node_config(g), user, a);
+
+    for (size_t n = 0; n < i->firing_sites.n; n++) {
+        struct str site = str_from(i->firing_sites.v[n].site->name);
+
+        if (str_is_among(site, granted.v, granted.n))
+            return site;
+    }
+    return STR_EMPTY;
+}
+
 void actions_put_denied(struct json_writer *w, struct global *g, const struct engine_request *r,
                         const struct incident *i, struct arena *a)
 {
+    bool is_responder = login_is_authorized(node_config(g), request_subject(r), i->team);
+    struct str site = is_responder ? STR_EMPTY : granted_site(g, request_subject(r), i, a);
+
+    json_put_nonempty(w, "silence_site", site);
     json_key_object(w, "denied");
     for (const struct incident_verb *v = incident_verbs; v->name != NULL; v++) {
         /* The key of a page link takes the place of a missing role. */
@@ -201,8 +221,8 @@ void actions_put_denied(struct json_writer *w, struct global *g, const struct en
                         arena_fmt(a, "/api/v1/incidents/%s/attach", i->id), a);
     response_put_denial(w, g, r, "update", "POST",
                         arena_fmt(a, "/api/v1/incidents/%s/update", i->id), a);
-    /* A silence applies only to the alerts of its author's teams. */
-    if (!login_is_authorized(node_config(g), request_subject(r), i->team))
+    /* A silence applies only to the alerts of its author's teams and sites. */
+    if (!is_responder && site.n == 0)
         json_put_str(w, "silence",
                      missing_role_error(node_config(g), r->who.user, ROLE_RESPONDER, i->team, a));
     json_close_object(w);

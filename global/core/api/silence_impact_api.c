@@ -28,6 +28,8 @@
 #define COMPARISONS_MAX 2000000
 #define INCIDENTS_SHOWN_MAX 20
 #define NEXT_SHOWN 3
+#define NOT_OF_SITE_GRANT \
+    "you can only expire silences that were created with a grant for one of your sites"
 
 static const char *state_of(const struct silence *s, struct now now)
 {
@@ -40,7 +42,7 @@ static const char *state_of(const struct silence *s, struct now now)
 }
 
 static void add_silence(struct json_writer *w, const struct global *g, const struct silence *s,
-                        bool count, struct str edit_error)
+                        bool count, struct str edit_error, struct str expire_error)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -55,9 +57,11 @@ static void add_silence(struct json_writer *w, const struct global *g, const str
         json_put_u64(w, "alerts", global_silences_count(g, s, NULL));
     json_put_bool(w, "at_edges", global_silence_applies_at_edges(g, s));
     silence_teams_write(w, node_config(g), s);
-    if (edit_error.n > 0) {
-        json_key(w, "denied");
-        JSON_OBJECT(w, KV("silence.save", edit_error));
+    if (edit_error.n + expire_error.n > 0) {
+        json_key_object(w, "denied");
+        json_put_nonempty(w, "silence.save", edit_error);
+        json_put_nonempty(w, "silence.expire", expire_error);
+        json_close_object(w);
     }
     json_close_object(w);
 }
@@ -90,7 +94,9 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
             continue;
         compared += report_count(g);
         add_silence(w, g, v[i], compared <= COMPARISONS_MAX,
-                    global_silence_edit_error(g, v[i], sites, authorized, out_arena(out)));
+                    global_silence_edit_error(g, v[i], sites, authorized, out_arena(out)),
+                    sites.n == 0 || global_silence_may_expire(g, r, v[i]) ? STR_EMPTY
+                                                                          : STR(NOT_OF_SITE_GRANT));
     }
     json_close_array(w);
     out_reply_json(out, r->id, 200, json_finish(w));

@@ -382,8 +382,12 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     reply_stored(g, r, api_silence_created_json(id, warning, a), out);
 }
 
-static bool may_expire(const struct global_config *c, struct subject user, const struct silence *s)
+bool global_silence_may_expire(const struct global *g, const struct engine_request *r,
+                               const struct silence *s)
 {
+    const struct global_config *c = node_config(g);
+    struct subject user = request_subject(r);
+
     return c->access == NULL || subject_role(c, user, NULL) >= ROLE_RESPONDER ||
            subject_has_site(c, user, silence_granted_site(s));
 }
@@ -399,7 +403,7 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
         api_reply_empty(out, r, 404);
         return;
     }
-    if (!may_expire(node_config(g), request_subject(r), s)) {
+    if (!global_silence_may_expire(g, r, s)) {
         api_reply_string(
             out, r, 403,
             missing_role_error(node_config(g), r->who.user, ROLE_RESPONDER, NULL, out_arena(out)));

@@ -28,6 +28,8 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
 struct str global_silence_edit_error(const struct global *g, const struct silence *s,
                                      struct str_list sites, const bool *authorized,
                                      struct arena *a);
+bool global_silence_may_expire(const struct global *g, const struct engine_request *r,
+                               const struct silence *s);
 
 /* Explains how the author's site grant is used, unless there is none or the silence uses it. */
 struct str site_grant_hint(const struct global *g, const struct silence *s, struct arena *a);

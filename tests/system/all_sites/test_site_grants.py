@@ -71,6 +71,8 @@ def test_the_grant_gives_no_other_right(c):
         body = silence(site="fra1", rack="r99")
         body["id"] = c.call(author, SILENCES, body)[1]["silenceID"]
         assert c.call("remote-hands", "/api/v1/silences/preview", body)[0] == status
+        [listed] = [s for s in c.call("remote-hands", "/api/v1/silences")[1]["silences"] if s["id"] == body["id"]]
+        assert ("silence.expire" in listed.get("denied", {})) == (status == 403)
         assert c.call("remote-hands", f"/api/v2/silence/{body['id']}", method="DELETE")[0] == status
 
 

@@ -109,6 +109,18 @@ def test_the_silence_form_counts_local_alerts_or_links_to_the_edge(c, screen):
     assert values(screen, "#preview a") == ["ams1"]
 
 
+def test_a_site_grant_allows_silencing_from_an_incident(c, screen):
+    incident = next(i["id"] for i in c.incidents("g1") if i["title"] == "DatabaseDown")
+    assert "silence" in c.call("anouk", f"/api/v1/incidents/{incident}")[1]["denied"]
+    screen.log_in("remote-hands", PASSWORD)
+    screen.open("about:blank")
+    show(c, screen, f"incidents/{incident}", "Firing alerts")
+    screen.click("#silence")
+    screen.until("This silence affects 1 alert")
+    assert "other sites still page" in show(c, screen, f"silences/new?incident={incident}", "Applies only to team database")
+    assert 'site="fra1"' in values(screen, "#matchers", "value")[0]
+
+
 def test_sixty_sites_are_a_table(c, screen):
     screen.run(SIXTY_SITES)
     show(c, screen, "sites", "1 of 60 sites unreachable")
