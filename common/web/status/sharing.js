@@ -3,7 +3,7 @@ import { now } from "../lib/clock.js";
 import * as matchers from "../lib/matchers.js";
 import { callApi, count, element, link } from "../lib/page.js";
 import { timeDistance } from "../lib/times.js";
-import { badge, banner, select, severityBadge } from "../lib/ui.js";
+import { badge, banner, select } from "../lib/ui.js";
 
 /**
  * @typedef {{state: string, age_ms: number, alerts: number, silences: number, omitted_alerts: number, omitted_silences: number}} Sharing
@@ -25,6 +25,11 @@ export async function loadScope() {
   const [{ sites }, loaded] = await Promise.all([callApi("api/v1/sites?local=true&alerts=false"), known || callApi("api/v1/teams")]);
   teams = known || { at: performance.now(), names: loaded.teams.map((/** @type {{name: string}} */ t) => t.name).sort() };
   return { sites: sites.sort((a, b) => a.site.localeCompare(b.site)), teams: teams.names };
+}
+
+/** @param {string} name */
+export function severityTone(name) {
+  return name === "warning" || name === "info" ? name : SEVERITIES.includes(name) ? "critical" : "neutral";
 }
 
 /** @param {number} ms */
@@ -85,7 +90,7 @@ export function scopeMenus(scope, valueOf, choose, more = []) {
 }
 
 /**
- * Lists the most severe alert names of a query. Returns undefined if no alert matches.
+ * Lists the first alert names of a query. Returns undefined if no alert matches.
  * @param {Record<string, string>} query For the API.
  * @param {Record<string, string>} view The same conditions for the alerts view.
  */
@@ -96,9 +101,10 @@ export async function topAlerts(query, view) {
   const href = labels => `#/alerts?${new URLSearchParams({ ...view, filter: `{${[...matchers.split(view.filter || ""), ...matchers.of(labels)].join(", ")}}` })}`;
   const left = found.matching_groups - found.groups.length;
   return found.alerts ? element("ul", { class: "plain top-alerts" },
-    ...found.groups.map(({ labels, severity, alerts, active, shown: [first] }) => element("li", { class: "item" },
-      active ? severity && severityBadge(severity) : badge("suppressed", "neutral"), " ", element("a", { href: href(labels) }, labels.alertname || "(no name)"), " ",
-      element("small", {}, alerts > 1 || !first ? count(alerts, "alert") : `began ${timeDistance(first.starts_at)} ago`),
+    ...found.groups.map(({ labels, alerts, active, shown: [first] }) => element("li", { class: "item" },
+      !active ? badge("suppressed", "neutral") : first?.labels.severity ? badge(first.labels.severity, severityTone(first.labels.severity)) : "",
+      " ", element("a", { href: href(labels) }, labels.alertname || "(no name)"), " ",
+      element("small", { class: "nowrap" }, alerts > 1 || !first ? count(alerts, "alert") : `began ${timeDistance(first.starts_at)} ago`),
       element("div", { class: "text soft" }, first?.annotations.summary || ""))),
     left > 0 ? element("li", { class: "item" }, element("a", { href: href({}) }, count(left, "more alert name"))) : "") : undefined;
 }

@@ -3,7 +3,7 @@ import { loadOpenCounts, openCountLinks } from "../incidents/open_counts.js";
 import * as matchers from "../lib/matchers.js";
 import { ApiError, callApi, count, element } from "../lib/page.js";
 import { scope } from "../silences/silence_preview.js";
-import { SEVERITIES, elapsed, nodeLink, sharingState, topAlerts } from "./sharing.js";
+import { SEVERITIES, elapsed, nodeLink, severityTone, sharingState, topAlerts } from "./sharing.js";
 import { timeDistance, when } from "../lib/times.js";
 import { badge, button, dialog, emptyState, facts, field, heading, padded, panel, personLink, table } from "../lib/ui.js";
 
@@ -153,7 +153,7 @@ function alertCounts({ site, alerts = {}, local }) {
     const severity = SEVERITIES.includes(name) ? [`severity=~"(?i)${name}"`] : name === "other" ? [`severity!~"(?i)${SEVERITIES.join("|")}"`] : [];
     const states = name === "suppressed" ? "active=false" : "silenced=false&inhibited=false&muted=false";
     return element("a", { href: `#/alerts?${matchers.filter([`site="${site}"`, ...severity])}&${states}` },
-      badge(`${n.toLocaleString("en-US")} ${name}`, name === "warning" || name === "info" ? name : SEVERITIES.includes(name) ? "critical" : "neutral"));
+      badge(`${n.toLocaleString("en-US")} ${name}`, severityTone(name)));
   });
   return links.length ? element("span", { class: "alert-counts" }, ...links) : local?.state === "current" ? "No alerts" : "No known alerts";
 }
@@ -192,10 +192,10 @@ function siteFacts(s, { list, silences, counts }) {
  */
 async function sitePanel(s, overview, alone) {
   const filter = `site="${s.site}"`, { list } = overview;
-  const alerts = alone || !isReachable(s) ? await topAlerts({ filter }, { filter }).catch(() => undefined) : undefined;
+  const alerts = alone || !isReachable(s) ? await topAlerts({ filter, newest_first: String(!isReachable(s)) }, { filter }).catch(() => undefined) : undefined;
   return panel(s.site, [
     padded(siteFacts(s, overview)),
-    ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts"), alerts] : []),
+    ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts, newest first"), alerts] : []),
     element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(edgeLine)),
     element("div", { class: "panel-foot spread" },
       element("a", { class: isReachable(s) ? "" : "button first", href: `#/alerts?${matchers.filter([filter])}`, "aria-label": `View alerts of ${s.site}` }, "View alerts"),

@@ -24,13 +24,14 @@ window.fetch = async (url, options) => {
 @pytest.fixture(scope="module")
 def c(tmp_path_factory):
     with Datacenters(tmp_path_factory.mktemp("views"), ["ams1", "fra1", "lon1"], ["e1"], ["g1", "g2"], silent_after="30s") as c:
-        c.fire("lon1", alert("UPSOnBattery", summary="UPS 2 has 12 minutes left", team="facilities", instance="ups2"))
+        c.fire("lon1", alert("UPSOnBattery", summary="UPS 2 has 12 minutes left", team="facilities", instance="ups2"),
+               *(alert(f"BackupFailed{n}", "error") | {"startsAt": "2020-01-01T00:00:00Z"} for n in range(5)))
         c.fire("ams1", alert("DiskSlow", team="storage", instance="db1:9100"), alert(MARKUP, "info", MARKUP, note=MARKUP))
         c.fire("fra1", alert("DatabaseDown", "critical", "PostgreSQL does not respond", team="database", instance="db1:9187"),
                alert("RAIDDegraded", summary="One disk of md0 has failed", team="storage", instance="db1:9100"),
                *(alert("FanSlow", summary="A fan is below 900 rpm", team="web", instance=f"web{n}") for n in range(3)))
         assert request(c.url("fra1/e1") + "/api/v2/silences", silence(instance="web1") | {"comment": MARKUP})[0] == 200
-        wait_for("the alerts", PATIENCE_S, lambda: len(c.shown("")) >= 8 and c.site("fra1")["local"]["silences"], every=1)
+        wait_for("the alerts", PATIENCE_S, lambda: len(c.shown("")) >= 13 and c.site("fra1")["local"]["silences"], every=1)
         c.cut("lon1")
         wait_for("the outage", PATIENCE_S, lambda: (s := c.site("lon1"))["state"] == "silent" and not s["reachable"], every=2)
         yield c

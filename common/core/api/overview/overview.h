@@ -51,6 +51,7 @@ struct overview_query {
     size_t by_n;
     uint64_t groups, alerts; /* maximum number of groups, and of alerts per group */
     bool spread;             /* show more alerts per group if there are fewer groups */
+    bool newest_first;       /* ignore the severities, which the groups then lack */
     /* Parameters of a completion query, which returns label names or values. */
     bool is_completion;
     struct str name; /* the label whose values to complete, or "" to complete names */

@@ -200,9 +200,9 @@ void overview_count_in(struct overview_tally *t, const struct overview_query *q,
                        struct overview_group *g, const struct overview_item *item)
 {
     uint64_t starts = (uint64_t)max_i64(item->starts_wall_ms, 0);
-    struct overview_pick pick = {
-        .order = order_of(item->active ? item->severity : RANK_SUPPRESSED, starts),
-        .ref = item->ref};
+    unsigned rank = q->newest_first ? RANK_OTHER : item->severity;
+    struct overview_pick pick = {.order = order_of(item->active ? rank : RANK_SUPPRESSED, starts),
+                                 .ref = item->ref};
     size_t each = overview_alerts_per_group(q, t->n);
     unsigned n = item->omitted > 0 ? item->omitted : 1;
 

@@ -59,6 +59,7 @@ int overview_query_parse(struct overview_query *q, struct str query, bool comple
     q->forwarded = http_param_bool(&p, "forwarded", true);
     q->team = http_param_get(&p, "team");
     q->hosts_of = http_param_get(&p, "hosts_of");
+    q->newest_first = http_param_bool(&p, "newest_first", false);
     q->is_completion = completes;
     q->name = http_param_get(&p, "name");
     q->like = http_param_get(&p, "like");
