@@ -151,7 +151,7 @@ function headlineElement(text) {
  * @returns {(Node | string)[]}
  */
 function suppressionReasons(a) {
-  if (a.local) return a.local.state === "active" ? [] : [nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, `${a.local.state} at its site`)];
+  if (a.local && !a.silenced_by.length) return a.local.state === "active" ? [] : [nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, `${a.local.state} at its site`)];
   // On a global node, this is the reason that the alert's edge reported.
   const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */

@@ -188,6 +188,24 @@ bool local_alert_open_group(const struct global *g, const struct overview_query 
     return at.entry != NULL;
 }
 
+/* The edge decides whether the alert is silenced, because it may lack a global silence. */
+static void put_global_silences(struct json_writer *w, const struct global *g,
+                                const struct snapshot_record *r)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct silence *const *v;
+    size_t n = r->state == SNAPSHOT_SILENCED
+                   ? global_silences_match(g, r->labels, ALERT_FROM_EDGE, NULL, a, &v)
+                   : 0;
+
+    json_key_array(w, "silenced_by");
+    for (size_t i = 0; i < n; i++) {
+        if (global_silence_applies_at_edges(g, v[i]))
+            overview_add_silence(w, v[i]);
+    }
+    json_close_array(w);
+}
+
 bool local_alert_write(const struct global *g, struct overview_ref ref, struct json_writer *w)
 {
     struct site_record at = find_record(g, ref);
@@ -204,7 +222,7 @@ bool local_alert_write(const struct global *g, struct overview_ref ref, struct j
     json_key_object(w, "annotations");
     json_put_nonempty(w, "summary", r->text);
     json_close_object(w);
-    json_put_raw(w, "silenced_by", STR("[]"));
+    put_global_silences(w, g, r);
     json_key(w, "local");
     JSON_OBJECT(w, KV("state", snapshot_state_name(r->state)),
                 KV("edge_url", edge_web_url(at.stream)));

@@ -48,6 +48,10 @@ def test_the_same_incidents_still_page_for_another_site(c):
     assert c.ask("g1", "/api/v1/silences?local=true")[1]["local_silences"] == []
 
 
+def test_a_local_alert_names_its_global_silence(c):
+    assert [s["id"] for a in c.shown("forwarded=false&filter=rack=r12") for s in a["silenced_by"]] == [c.rack] * 3
+
+
 @pytest.mark.parametrize("user", ["frank", "remote-hands"])
 def test_no_matcher_or_annotation_widens_the_grant(c, user):
     def site(value, regex=False, equal=True):
