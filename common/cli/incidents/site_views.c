@@ -45,30 +45,64 @@ static struct json_object *add_row(struct json_object *rows, struct json_object 
 
 /* ---- sites overview ---- */
 
-static void print_overview(struct json_object *sites)
+static void set_number(struct json_object *row, const char *key, int64_t n)
+{
+    json_object_object_add(row, key, json_object_new_int64(n));
+}
+
+static void add_site(struct json_object *rows, struct json_object *site, struct json_object *counts)
+{
+    struct json_object *alerts = json_find_nocase(site, "alerts"), *row = add_row(rows, site);
+    struct json_object *local = json_find_nocase(site, "local"), *incidents = NULL;
+
+    JSON_EACH (am_list_of(counts, "sites"), it) {
+        if (str_eq(am_text_of(it.o, "name"), am_text_of(site, "site")))
+            incidents = it.o;
+    }
+    set_number(row, "triggered",
+               number_of(incidents, "triggered") - number_of(incidents, "triggered_suppressed"));
+    set_number(row, "unreachable", !am_flag_of(site, "reachable", true));
+    objects_set_text(row, "local", sharing_text(local));
+    if (alerts == NULL) /* An older node does not count them. */
+        return;
+    objects_merge(row, alerts);
+    set_number(row, "other", number_of(alerts, "info") + number_of(alerts, "other"));
+    set_number(row, "critical",
+               number_of(alerts, "critical") + number_of(alerts, "page") +
+                   number_of(alerts, "error"));
+}
+
+static int worst_first(const void *left, const void *right)
+{
+    static const char *const keys[] = {"unreachable", "triggered", "critical", "warning"};
+    struct json_object *const *a = left, *const *b = right;
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        int64_t difference = number_of(*b, keys[i]) - number_of(*a, keys[i]);
+
+        if (difference != 0)
+            return difference > 0 ? 1 : -1;
+    }
+    return str_cmp(am_text_of(*a, "site"), am_text_of(*b, "site"));
+}
+
+static void print_overview(struct json_object *sites, struct json_object *counts)
 {
     static const struct object_column columns[] = {
-        {"SITE", {"site"}},        {"REACHABLE", {"reachable"}}, {"CRITICAL", {"critical"}},
-        {"WARNING", {"warning"}},  {"OTHER", {"other"}},         {"SUPPRESSED", {"suppressed"}},
+        {"SITE", {"site"}},
+        {"REACHABLE", {"reachable"}},
+        {"TRIGGERED", {"triggered"}},
+        {"CRITICAL", {"critical"}},
+        {"WARNING", {"warning"}},
+        {"OTHER", {"other"}},
+        {"SUPPRESSED", {"suppressed"}},
         {"LOCAL DATA", {"local"}},
     };
     struct json_object *rows = json_object_new_array();
 
-    JSON_EACH (sites, site) {
-        struct json_object *alerts = json_find_nocase(site.o, "alerts"),
-                           *row = add_row(rows, site.o);
-        int64_t critical =
-            number_of(alerts, "critical") + number_of(alerts, "page") + number_of(alerts, "error");
-
-        objects_set_text(row, "local", sharing_text(json_find_nocase(site.o, "local")));
-        if (alerts == NULL) /* An older node does not count them. */
-            continue;
-        objects_merge(row, alerts);
-        json_object_object_add(row, "critical", json_object_new_int64(critical));
-        json_object_object_add(
-            row, "other",
-            json_object_new_int64(number_of(alerts, "info") + number_of(alerts, "other")));
-    }
+    JSON_EACH (sites, site)
+        add_site(rows, site.o, counts);
+    json_object_array_sort(rows, worst_first);
     objects_print_table(rows, columns, ARRAY_SIZE(columns),
                         "no site has connected to this global node");
     json_object_put(rows);
@@ -76,7 +110,18 @@ static void print_overview(struct json_object *sites)
 
 static int run_overview(const struct cli_args *a)
 {
-    return objects_show(a, SITES_PATH, "sites", print_overview);
+    struct cli_response sites CLEARED_RESPONSE = {0}, counts CLEARED_RESPONSE = {0};
+    struct cli_http http;
+    struct err err;
+
+    if (cli_http_open(a, &http, &err) < 0 || cli_http_get(&http, SITES_PATH, &sites, &err) < 0 ||
+        (!http.json && cli_http_get(&http, "/api/v1/incident-counts", &counts, &err) < 0))
+        return cli_fail("%s", err.text);
+    if (http.json)
+        objects_print_json(&sites);
+    else
+        print_overview(am_list_of(sites.json, "sites"), counts.json);
+    return 0;
 }
 
 /* ---- sites alerts and sites silences ---- */
@@ -87,7 +132,8 @@ static void warn_about_site(struct json_object *site, const char *kind)
     struct str name = am_text_of(site, "site"), text = sharing_text(local);
 
     if (!str_eq_c(text, "current"))
-        cli_warn("local %s of " STR_FMT ": " STR_FMT, kind, STR_ARG(name), STR_ARG(text));
+        cli_warn("local %s of " STR_FMT ": " STR_FMT "%s", kind, STR_ARG(name), STR_ARG(text),
+                 str_eq_c(text, "no data") ? "; another global node may have them" : "");
     if (number_of(local, arena_fmt(cli_arena(), "omitted_%s", kind).p) > 0)
         cli_warn("local %s of " STR_FMT ": too many to list or search; query one of its edges",
                  kind, STR_ARG(name));
@@ -235,6 +281,7 @@ static const struct cli_command commands[] = {
         .name = "sites overview",
         .summary = "Count the alerts of each site by severity",
         .text = "Counts the alerts that page and the local alerts that the sites share.\n"
+                "Unreachable sites come first, then those with the most TRIGGERED incidents.\n"
                 "CRITICAL includes the severities \"page\" and \"error\". If LOCAL DATA is not\n"
                 "\"current\", the site may have more alerts.\n\n"
                 "Example:\n"

@@ -81,6 +81,8 @@ def test_a_dark_site_keeps_its_last_alerts(c):
     listed = c.tocsinctl("sites", "alerts", "--site=lon1")
     assert "UPSOnBattery" in listed.stdout and re.search(r"local alerts of lon1: \w+ old", listed.stderr)
     assert c.site("lon1")["roster"] == [{"user": "lola"}]
+    site, reachable, triggered, *_ = c.tocsinctl("sites", "overview").stdout.splitlines()[1].split()
+    assert (site, reachable) == ("lon1", "false") and int(triggered) > 0
 
 
 @pytest.mark.parametrize(("team", "title"), [("storage", "DiskFull"), ("root", "TocsinSiteSilent lon1")])
