@@ -9,7 +9,7 @@ import { badge, button, dialog, emptyState, facts, field, heading, padded, panel
 
 /**
  * @typedef {{node: string, group: string, live: boolean, reachable?: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number,
- *   url?: string}} Edge
+ *   url?: string, sharing?: string}} Edge
  * @typedef {{site: string, state: string, reachable?: boolean, duty_holder: string, unreachable_since?: string,
  *   last_standby_page_at?: string, streams: Edge[], alerts?: Record<string, number>, local?: import("./sharing.js").Sharing,
  *   roster?: {user: string, schedule?: string}[]}} Site
@@ -92,10 +92,14 @@ function edgeLink(e) {
   return nodeLink(e.url, "alerts", e.group === "main" ? e.node : `${e.group}/${e.node}`);
 }
 
-/** @param {Edge} e */
-function edgeLine(e) {
+/**
+ * @param {Edge} e
+ * @param {Site} s
+ */
+function edgeLine(e, s) {
   const seen = e.last_seen_ms_ago < 0 ? "not seen yet" : `last seen ${elapsed(e.last_seen_ms_ago)} ago`;
-  const details = [seen, (e.live || e.firing) && count(e.firing, "forwarded alert"), e.high > e.cursor && `${count(e.high - e.cursor, "alert update")} pending`];
+  const details = [seen, (e.live || e.firing) && count(e.firing, "forwarded alert"), e.high > e.cursor && `${count(e.high - e.cursor, "alert update")} pending`,
+    e.sharing === "off" && s.local?.state !== "off" && "shares no local alerts"];
   return element("li", { class: "item spread" },
     element("span", {}, element("span", { class: "soft" }, "Edge "), element("strong", {}, edgeLink(e)), " ", isLost(e) ? lostBadge([e]) : ""),
     element("small", {}, details.filter(text => text).join(" · ")));
@@ -179,7 +183,7 @@ function siteFacts(s, { list, silences, counts }) {
   const rows = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
   if (s.roster?.length) rows.push(["Roster", ...s.roster.map(r => element("div", {}, personLink(r.user), " ", element("small", {}, r.schedule || "")))]);
   rows.push(["Incidents", openCountLinks(counts, "site", s.site) || "None open"], ["Alerts", alertCounts(s)],
-    ["Silences", silenceCounts(s, silences) || (s.local?.state === "current" ? "None for this site" : "None known")],
+    ["Silences", silenceCounts(s, silences) || "None known"],
     ["Local alerts", ...sharingState(s), peers.length ? element("div", {}, "Another node may have them: ", ...peers) : ""],
     ["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);
   return facts([...rows, ...silences.filter(m => m.state !== "expired" && m.matchers === `{site="${s.site}"}`).map(maintenance)]);
@@ -196,7 +200,7 @@ async function sitePanel(s, overview, alone) {
   return panel(s.site, [
     padded(siteFacts(s, overview)),
     ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts, newest first"), alerts] : []),
-    element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(edgeLine)),
+    element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),
     element("div", { class: "panel-foot spread" },
       element("a", { class: isReachable(s) ? "" : "button first", href: `#/alerts?${matchers.filter([filter])}`, "aria-label": `View alerts of ${s.site}` }, "View alerts"),
       s.state === "live" || isReachable(s) ? "" : button("Retire", () => confirmRetire(s.site, list),

@@ -16,6 +16,7 @@ window.fetch = async (url, options) => {
   if (!String(url).includes("v1/sites")) return response;
   const list = await response.json(), model = list.sites.find(s => s.reachable);
   for (let n = 4; n <= 60; n++) list.sites.push({ ...model, site: `dc${n}`, alerts: { warning: n % 7 },
+    streams: [...model.streams, { ...model.streams[0], node: "e2", sharing: "off" }],
     local: { ...model.local, silences: n % 3, state: n === 7 ? "off" : "current", age_ms: n === 7 ? -1 : 3000 } });
   return Response.json(list);
 };"""
@@ -127,6 +128,10 @@ def test_sixty_sites_are_a_table(c, screen):
     show(c, screen, "sites", "1 of 60 sites unreachable")
     assert values(screen, "tbody .name")[:2] == ["lon1", "fra1"] and values(screen, ".sites h2") == ["lon1"]
     check(screen, "sixty-sites")
+
+
+def test_a_site_names_an_edge_that_does_not_share(c, screen):
+    assert "None known" in show(c, screen, "sites/dc6", "shares no local alerts")
 
 
 def test_a_restarted_node_links_to_its_peer(c, screen):
