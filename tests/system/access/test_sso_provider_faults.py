@@ -234,6 +234,26 @@ def test_userinfo_counts_only_for_the_same_subject(w):
     assert w.responder_for(w.session()) == ["storage", "network"]
 
 
+def test_a_group_can_have_a_grant_for_a_site(w):
+    def post(groups, site):
+        matchers = [{"name": name, "value": value, "isRegex": False} for name, value in (("team", "network"), ("site", site))]
+        return w.call("g1", "POST", "/api/v2/silences", w.session(groups=groups), {
+            "matchers": matchers, "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2100-01-01T00:00:00Z", "createdBy": "", "comment": "rack"})
+
+    def teams():
+        listed = w.call("g2", "GET", "/api/v1/silences", password(USER)).body["silences"]
+        return [s.get("teams", "all") for s in listed if s["id"] == created]
+
+    grants = w.config["access"]["grants"]
+    w.change(grants=[*grants, {"sites": ["fra1"], "groups": ["hands"]}])
+    assert [post([], "fra1").status, post(["hands"], "ams1").status] == [403, 403]
+    assert w.responder_for(w.session(groups=["hands"])) == ["storage"]
+    created = post(["hands"], "fra1").body["silenceID"]
+    assert wait_for("the silence at the other node", PATIENCE_S, teams) == ["all"]
+    w.change(grants=grants)
+    assert teams() == [["storage"]]
+
+
 def test_nested_and_missing_group_claims(w):
     w.change("oidc", groups_claim="realm_access.roles")
     assert w.responder_for(w.session(realm_access={"roles": ["netops"]})) == ["storage", "network"]
