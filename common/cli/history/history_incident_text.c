@@ -42,7 +42,8 @@ bool history_add_incident(struct buf *b, struct json_object *line)
     who = to.n > 0 ? to : site.n > 0 ? site : str_eq_c(what, "owner") ? team : user;
     /* An acknowledgement that ends automatically has the name of the setting in place of a user. */
     if (str_eq_c(what, "unacknowledged") &&
-        STR_IS_ONE_OF(who, "ack_timeout", "reopen_window", SNOOZE_ACTOR, ATTACHMENT_ACTOR))
+        STR_IS_ONE_OF(who, "ack_timeout", "reopen_window", SNOOZE_ACTOR, ATTACHMENT_ACTOR,
+                      OUTAGE_ALARM_ACTOR))
         who = STR_EMPTY;
     event_add_sentence(b, what, who, text);
     buf_add_fmt(b, " [incident " STR_FMT ": " STR_FMT "]", STR_ARG(str_sub(id, 0, SHORT_ID_N)),

@@ -10,12 +10,11 @@
 #define REVIEW_MS MS_PER_S
 /* The alarm is evaluated once for all changes within this time. */
 #define ALARM_CHECK_MS (2 * MS_PER_S)
-/* Time alone can end its condition. */
-#define ALARM_RECHECK_MS MS_PER_MIN
 
 struct cause_watch {
     int64_t review_mono_ms, alarm_mono_ms; /* TIME_NEVER if there is nothing to do. */
-    uint64_t configs;                      /* The configuration of the last alarm check. */
+    int64_t alarm_page_mono_ms;
+    uint64_t configs; /* The configuration of the last alarm check. */
     uint64_t attached, released;
 };
 
@@ -23,7 +22,7 @@ struct cause_watch *cause_watch_new(void)
 {
     struct cause_watch *t = xcalloc(1, sizeof(*t));
 
-    t->review_mono_ms = t->alarm_mono_ms = TIME_NEVER;
+    t->review_mono_ms = t->alarm_mono_ms = t->alarm_page_mono_ms = TIME_NEVER;
     return t;
 }
 
@@ -83,10 +82,8 @@ void cause_watch_run(struct global *g, struct out *out)
     if (t->review_mono_ms <= node_now(g).mono_ms)
         review_all(g, t, out);
     if (t->alarm_mono_ms <= node_now(g).mono_ms || t->configs != node_context(g)->configs) {
-        t->alarm_mono_ms = TIME_NEVER;
         t->configs = node_context(g)->configs;
-        if (outage_alarm_check(g, out))
-            t->alarm_mono_ms = node_now(g).mono_ms + ALARM_RECHECK_MS;
+        t->alarm_mono_ms = outage_alarm_check(g, &t->alarm_page_mono_ms, out);
     }
 }
 

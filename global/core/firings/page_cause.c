@@ -53,6 +53,8 @@ static struct str answer_end_cause(const struct global *g, const struct incident
         return STR("The snooze has ended.");
     if (str_eq_c(who, ATTACHMENT_ACTOR))
         return arena_fmt(a, "This incident is still firing, and " STR_FMT ".", STR_ARG(end.text));
+    if (str_eq_c(who, OUTAGE_ALARM_ACTOR))
+        return arena_fmt(a, "This alarm pages again because " STR_FMT ".", STR_ARG(end.text));
     if (str_eq_c(who, "ack_timeout"))
         return STR("The acknowledgement timed out.");
     if (str_eq_c(who, "reload"))

@@ -9,6 +9,8 @@
 #define CAUSE_ID_PREFIX "cause"       /* The acknowledgement of the cause. */
 /* Shown in place of a user when the release of an attachment unacknowledges an incident. */
 #define ATTACHMENT_ACTOR "attachment"
+/* The same for a further outage that unacknowledges TocsinOutageAcrossTeams. */
+#define OUTAGE_ALARM_ACTOR "outage_alarm"
 
 bool ack_is_attachment(const struct ack *a);
 /* Returns whether the answer has either prefix. */
