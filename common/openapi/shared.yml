@@ -1115,6 +1115,7 @@ components:
         by: {<<: *text, description: "The user whose action caused the notification, if any."}
         comment: {<<: *text, description: "The comment of that user, if any."}
         detail: {<<: *text, description: "The label values that distinguish the incident from others with the same title, if any."}
+        explanation: {<<: *text, description: "A sentence that adds to `reason`, if any. For example, it names the cause of an attached incident."}
         suppressed_alerts:
           <<: *integer
           description: >-
@@ -1137,7 +1138,7 @@ components:
               items:
                 type: object
                 properties:
-                  {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text,
+                  {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text, explanation: *text,
                    affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer, unacknowledged_alerts: *integer}
     FirstAlert:
       type: object

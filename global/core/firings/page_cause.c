@@ -5,6 +5,7 @@
 #include "common/core/escalation/snooze.h"
 #include "global/core/config/display_name.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/node/node.h"
 
@@ -35,6 +36,20 @@ static struct timeline_event last_answer_end(const struct global *g, const struc
     return last;
 }
 
+static struct str release_cause(const struct timeline_event *end, struct arena *a)
+{
+    return arena_fmt(a, "This incident is still firing, and " STR_FMT ".", STR_ARG(end->text));
+}
+
+static struct str attachment_cause(const struct incident *i, struct arena *a)
+{
+    const struct incident_action *d = attachment_of(&i->facts);
+
+    if (d == NULL)
+        return STR_EMPTY;
+    return arena_fmt(a, "The earlier alerts are attached to their cause, %s.", d->text);
+}
+
 static struct str answer_end_cause(const struct global *g, const struct incident *i,
                                    struct arena *a)
 {
@@ -52,7 +67,7 @@ static struct str answer_end_cause(const struct global *g, const struct incident
     if (str_eq_c(who, SNOOZE_ACTOR))
         return STR("The snooze has ended.");
     if (str_eq_c(who, ATTACHMENT_ACTOR))
-        return arena_fmt(a, "This incident is still firing, and " STR_FMT ".", STR_ARG(end.text));
+        return release_cause(&end, a);
     if (str_eq_c(who, OUTAGE_ALARM_ACTOR))
         return arena_fmt(a, "This alarm pages again because " STR_FMT ".", STR_ARG(end.text));
     if (str_eq_c(who, "ack_timeout"))
@@ -80,12 +95,22 @@ static const char *requested_action(const struct reason *reason, const struct in
 struct str page_cause(const struct global *g, const struct incident *i, const struct reason *reason,
                       const struct incident_action *d, struct arena *a)
 {
-    const struct incident_action *attachment = attachment_of(&i->facts);
-
     if (d != NULL && d->by[0] != '\0')
         return by_user(g, str_from(d->by), requested_action(reason, d, a), a);
-    if (attachment != NULL && reason->kind != REASON_ACK_ENDED)
-        return arena_fmt(a, "The earlier alerts are attached to their cause, %s.",
-                         attachment->text);
-    return reason->kind == REASON_ACK_ENDED ? answer_end_cause(g, i, a) : STR_EMPTY;
+    return reason->kind == REASON_ACK_ENDED ? answer_end_cause(g, i, a) : attachment_cause(i, a);
+}
+
+struct str page_cause_in_digest(const struct global *g, const struct incident *i,
+                                const struct reason *reason, struct arena *a)
+{
+    struct arena *scratch CLEARED_ARENA = NULL;
+    struct timeline_event end;
+
+    if (system_alert_is_outage(i->system))
+        return arena_str(a, i->system->summary);
+    if (reason->kind != REASON_ACK_ENDED)
+        return attachment_cause(i, a);
+    scratch = arena_new(0);
+    end = last_answer_end(g, i, scratch);
+    return str_eq_c(end.who, ATTACHMENT_ACTOR) ? release_cause(&end, a) : STR_EMPTY;
 }

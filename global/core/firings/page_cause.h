@@ -13,3 +13,6 @@ struct reason;
  */
 struct str page_cause(const struct global *g, const struct incident *i, const struct reason *reason,
                       const struct incident_action *d, struct arena *a);
+/* The same for a line of a digest, which explains only the incident's part in an outage. */
+struct str page_cause_in_digest(const struct global *g, const struct incident *i,
+                                const struct reason *reason, struct arena *a);

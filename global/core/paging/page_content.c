@@ -393,10 +393,14 @@ static struct digest_entry entry_of(const struct global *g, const struct inciden
 
 struct digest_entry page_digest_entry(const struct global *g, const struct page *p, struct arena *a)
 {
-    struct digest_entry ret = entry_of(g, p->incident, page_details(g, p, a), a);
+    const struct system_alert *system = p->incident->system;
+    struct notice_page *page = page_details(g, p, a);
+    struct digest_entry ret = entry_of(g, p->incident, page, a);
 
-    /* A request from a person must not get lost among the incidents that are only counted. */
-    if (p->reason.kind == REASON_REQUEST || system_alert_is_manual(p->incident->system))
+    page->cause = page_cause_in_digest(g, p->incident, &p->reason, a);
+    /* These pages must not get lost among the incidents that are only counted. */
+    if (p->reason.kind == REASON_REQUEST || system_alert_is_manual(system) ||
+        system_alert_is_outage(system))
         ret.rank += SEVERITY_CRITICAL;
     return ret;
 }

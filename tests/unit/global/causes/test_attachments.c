@@ -305,6 +305,35 @@ static void an_older_global_node_prevents_attaching(void **state UNUSED)
     world_clear(&w);
 }
 
+static void digests_and_webhooks_name_the_cause(void **state UNUSED)
+{
+    static const char *const receivers[] = {"//push", "//single", "//digest"};
+    struct world w;
+
+    start_outage(&w, "receivers:\n"
+                     "- {name: a, digest: true, ntfy_configs: [{url: 'http://push', topic: t}]}\n"
+                     "- {name: b, webhook_configs: [{url: 'http://single'}]}\n"
+                     "- {name: c, digest: true, webhook_configs: [{url: 'http://digest'}]}\n"
+                     "teams: [{name: root, escalation_policy: p}]\n"
+                     "escalation_policies:\n"
+                     "- {name: p, steps: [{notify: [{receiver: a}, {receiver: b}, {receiver: c}], "
+                     "delay: 1h}]}\n");
+    run(&w, 180);
+    (void)attach(&w, "Switch", "Database Shop", "");
+    fire(&w, OTHER_HOST, "Shop", "web");
+    fire(&w, OTHER_HOST + 1, "Database", "db");
+    run(&w, 35);
+    resolve(&w, SWITCH);
+    run(&w, 305);
+    for (size_t n = 0; n < ARRAY_SIZE(receivers); n++) {
+        size_t messages = strcmp(receivers[n], "//single") == 0 ? 2 : 1;
+
+        assert_int_equal(sent(&w, receivers[n], "attached to their cause, Switch."), messages);
+        assert_int_equal(sent(&w, receivers[n], "its cause Switch is resolved."), messages);
+    }
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -326,6 +355,7 @@ int main(void)
         cmocka_unit_test(snoozed_and_requested_incidents_are_skipped_and_named),
         cmocka_unit_test(impossible_requests_get_a_clear_error),
         cmocka_unit_test(an_older_global_node_prevents_attaching),
+        cmocka_unit_test(digests_and_webhooks_name_the_cause),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

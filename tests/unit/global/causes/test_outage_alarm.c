@@ -253,6 +253,18 @@ static void a_reply_covers_only_the_sites_in_its_page(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_digest_lists_the_alarm_first_and_names_its_teams(void **state UNUSED)
+{
+    struct world w;
+
+    start_outage(&w, ONE_PHONE "group_wait: 2s\n");
+    fire(&w, OTHER_HOST, "Queue", "app");
+    run(&w, 70);
+    assert_contains(last_page(&w)->body, "including+" ALARM);
+    assert_contains(last_page(&w)->body, "Teams+paged+at+fra1");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -267,6 +279,7 @@ int main(void)
         cmocka_unit_test(an_open_incident_counts_from_its_first_page_for_each_site),
         cmocka_unit_test(two_nodes_page_once_for_a_new_site),
         cmocka_unit_test(a_reply_covers_only_the_sites_in_its_page),
+        cmocka_unit_test(a_digest_lists_the_alarm_first_and_names_its_teams),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
