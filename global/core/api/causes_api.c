@@ -53,6 +53,13 @@ void incident_put_related_counts(struct json_writer *w, const struct global *g,
         json_put_u64(w, "attached_incidents", attached);
 }
 
+/* tocsin records the method of an answer as its comment, as in "via link". */
+static bool has_written_comment(const struct ack *a)
+{
+    return a->comment != NULL && !ack_is_from_attaching(a) &&
+           !str_starts(str_from(a->comment), STR("via "));
+}
+
 static void put_newest_comment(struct json_writer *w, const struct incident *i)
 {
     struct timeline_event last = {.at_wall_ms = 0};
@@ -63,7 +70,7 @@ static void put_newest_comment(struct json_writer *w, const struct incident *i)
                 .at_wall_ms = d->at_wall_ms, .who = str_from(d->by), .text = str_from(d->text)};
     }
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (a->comment != NULL && !ack_is_from_attaching(a) && a->at_wall_ms >= last.at_wall_ms)
+        if (has_written_comment(a) && a->at_wall_ms >= last.at_wall_ms)
             last = (struct timeline_event){.at_wall_ms = a->at_wall_ms,
                                            .who = str_from(a->user),
                                            .text = str_from(a->comment)};

@@ -144,6 +144,22 @@ static void a_reply_to_an_update_acknowledges_nothing(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_reply_does_not_replace_the_comment_in_the_related_list(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct world w;
+    struct str path;
+
+    start(&w, PHONES);
+    fire(&w, SWITCH, "Switch", "net");
+    (void)act(&w, "Switch", "note", TEXT_OF("switch 3 is dead"));
+    run(&w, 5);
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), "ok"), 200, "Acknowledged");
+    path = arena_fmt(a, "/api/v1/incidents/%s/related", named(&w, "Switch")->id);
+    assert_answer(&w, web(&w, "GET", path.p, "", ""), 200, "\"comment\":\"switch 3 is dead\"");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +171,7 @@ int main(void)
         cmocka_unit_test(an_update_can_follow_long_after_the_outage),
         cmocka_unit_test(an_update_is_never_a_call_or_a_page_at_a_service),
         cmocka_unit_test(a_reply_to_an_update_acknowledges_nothing),
+        cmocka_unit_test(a_reply_does_not_replace_the_comment_in_the_related_list),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
