@@ -51,6 +51,22 @@ static void add_beginning(struct postmortem *p)
     add_milestone(p, alert, "first alert");
 }
 
+/* The last resolve of all incidents already has a line. */
+static void add_resolved_causes(struct postmortem *p)
+{
+    const struct postmortem_event *last = last_of(p, POSTMORTEM_RESOLVED);
+    bool *is_cause = ARENA_ARRAY(p->request->arena, bool, p->incidents_n + 1);
+
+    VEC_EACH (&p->events, const struct postmortem_event, e) {
+        if (e->incident == NULL || e == last)
+            continue;
+        if (str_eq_c(e->what, "cause"))
+            is_cause[e->incident - p->incidents] = true;
+        else if (e->kind == POSTMORTEM_RESOLVED && is_cause[e->incident - p->incidents])
+            add_milestone(p, e, "cause resolved");
+    }
+}
+
 static bool is_paging_problem(const struct postmortem_event *e)
 {
     return e->is_escalation || e->on_standby || e->kind == POSTMORTEM_FAILURE;
@@ -101,6 +117,7 @@ void postmortem_find_story(struct postmortem *p, int64_t pause_ms)
     add_beginning(p);
     add_milestone(p, first_of(p, POSTMORTEM_PAGE), "first page");
     add_milestone(p, first_of(p, POSTMORTEM_ANSWER), "first answer");
+    add_resolved_causes(p);
     add_milestone(p, last_of(p, POSTMORTEM_RESOLVED),
                   count_open(p) == 0 ? "recovery" : "partial recovery");
     /* Paging problems recur throughout a storm, so each type gets only one line. */
