@@ -123,6 +123,20 @@ void incident_warn_if_unreachable(struct json_object *response)
     printf("\n");
 }
 
+static void print_attached(struct json_object *incident)
+{
+    const char *cause = am_text_of(incident, "cause_title").p;
+
+    if (am_text_of(incident, "release_at").n > 0)
+        print_wrapped("This incident is attached to %s, which is no longer active. Unless it is "
+                      "resolved, paging resumes %s.",
+                      cause, time_until(incident, "release_at"));
+    else
+        print_wrapped("This incident is attached to %s. It pages if it gets a new alert or "
+                      "outlasts that cause by 5 minutes.",
+                      cause);
+}
+
 void incident_print_status(struct json_object *incident)
 {
     struct str state = am_text_of(incident, "state"),
@@ -140,6 +154,8 @@ void incident_print_status(struct json_object *incident)
                       STR_ARG(suppressed));
     else if (str_eq_c(state, "triggered") || am_count_of(incident, "new_alerts") > 0)
         print_triggered(incident);
+    else if (am_text_of(incident, "attached_to").n > 0)
+        print_attached(incident);
     else if (am_text_of(incident, "snoozed_until").n > 0)
         print_wrapped("This incident is snoozed. Unless it is resolved, paging resumes %s.",
                       time_until(incident, "snoozed_until"));
@@ -212,6 +228,11 @@ static const char *const field_names[][2] = {
     {"labels", "Labels"},
     {"resolved_at", "Resolved at"},
     {"acked_by", "Acknowledged by"},
+    {"attached_to", "Attached to"},
+    {"cause_title", "Cause"},
+    {"release_at", "Attachment ends at"},
+    {"attached_incidents", "Attached incidents"},
+    {"related_incidents", "Related incidents"},
     {"snoozed_by", "Snoozed by"},
     {"snoozed_until", "Snoozed until"},
     {"new_alerts", "Unacknowledged alerts"},
