@@ -5,7 +5,7 @@ import contextlib
 import json
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from cluster import Cluster, Receiver, free_port_base, wait_for
@@ -16,7 +16,7 @@ CAUSE, ALARM = "SwitchDown", "TocsinOutageAcrossTeams"
 
 
 def global_yml(**settings: object) -> str:
-    steps = [{"notify": [{"role": "primary"}], "delay": "5m"}, {"notify": [{"user": "backup"}], "delay": "1h"}]
+    steps = [{"notify": [{"role": "primary"}], "delay": "2h"}, {"notify": [{"user": "backup"}], "delay": "1h"}]
     return "globals: @GLOBALS@\n" + "".join(f"{key}: {json.dumps(value)}\n" for key, value in {
         "cluster": {"secret_file": "cluster.key"}, "outage_alarm": {"enabled": True},
         "receivers": [{"name": "push", "digest": False, "webhook_configs": [
@@ -49,8 +49,22 @@ class Company(Cluster):
             for name, team in alerts.items()]) == 200
 
     def pages(self, title: str = "") -> list[dict[str, Any]]:
-        return [p for p in self.receiver.pages()
-                if p["body"]["tocsin"]["event"] == "page" and title in ("", p["body"]["commonLabels"]["alertname"])]
+        """A busy node may repeat a page with a mark, so this drops such copies as a real receiver does."""
+        pages = [p for p in self.receiver.pages()
+                 if p["body"]["tocsin"]["event"] == "page" and title in ("", p["body"]["commonLabels"]["alertname"])]
+        return list({p["body"]["tocsin"]["dedup_key"]: p for p in pages}.values())
+
+    def shorten_first_step(self) -> None:
+        """Makes the backup's page overdue for each incident that is older than a minute and still escalates."""
+        with open(self.path("global.yml"), encoding="utf-8") as f:
+            text = f.read()
+        self.write("global.yml", text.replace('"2h"', '"1m"'))
+        for node in self.globals:
+            wait_for(f"the reload of {node}", PATIENCE_S, lambda node=node: self.ask(node, "/-/reload", {})[0] == 200)
+
+    def until_all_nodes(self, what: str, condition: Callable[[dict[str, dict[str, Any]]], object]) -> None:
+        """Waits until the incidents of each node, by title, meet the condition."""
+        wait_for(what, PATIENCE_S, lambda: all((found := self.by_title(node)) and condition(found) for node in self.globals), every=0.5)
 
     def updated(self, text: str) -> list[str]:
         """Returns the recipient of each update that has the text."""
@@ -63,6 +77,7 @@ class Company(Cluster):
     def page_for(self, alerts: dict[str, str]) -> None:
         self.fire(alerts)
         wait_for("the pages", PATIENCE_S, lambda: {p["body"]["commonLabels"]["alertname"] for p in self.pages()} >= {ALARM, *alerts})
+        self.until_all_nodes("the incidents", lambda found: set(found) >= {ALARM, *alerts})
 
 
 @contextlib.contextmanager

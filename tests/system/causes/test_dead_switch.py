@@ -23,6 +23,7 @@ ALERTS = outage(39)
 WOKEN = sorted(f"{team}-oncall" for team in ("root", *TEAMS))
 SURVIVOR, GROWING = "Unreachable1", "Unreachable2"
 WIDTH = 360
+IS_LONG = os.environ.get("TOCSIN_LONG") == "1"
 
 
 @pytest.fixture(scope="module")
@@ -45,10 +46,15 @@ def screen(tmp_path_factory: pytest.TempPathFactory) -> Iterator[browser.Browser
 
 
 def review(screen: browser.Browser, name: str, text: str) -> None:
-    screen.until(text)
+    screen.until(text, PATIENCE_S)
     if os.environ.get("SCREENS"):
         screen.picture(os.path.join(os.environ["SCREENS"], f"{name}.png"))
     assert web_checks.accessibility(screen) + web_checks.layout(screen, WIDTH) == []
+
+
+def tap(screen: browser.Browser, selector: str) -> None:
+    wait_for(selector, PATIENCE_S, lambda: screen.run("return document.querySelector(arguments[0]) !== null", selector))
+    screen.click(selector)
 
 
 def until_all_get(c: Company, text: str) -> None:
@@ -73,12 +79,12 @@ def test_five_taps_attach_everything_to_the_cause(c, screen):
     cause = c.by_title()[CAUSE]["id"]
     screen.open(c.pages(ALARM)[0]["body"]["tocsin"]["url"], quick=True)
     review(screen, "link", "40 incidents of other teams")
-    screen.click("#related")
+    tap(screen, "#related")
     review(screen, "alarm", "switch 3 is dead")
-    screen.click("#attach")
-    screen.click(f"#cause-{cause}")
+    tap(screen, "#attach")
+    tap(screen, f"#cause-{cause}")
     review(screen, "dialog", "Choose the cause")
-    screen.click("#dialog-submit")
+    tap(screen, "#dialog-submit")
     review(screen, "attached", "Attached 40 incidents.")
     until_all_get(c, "40 attached incidents")
 
@@ -93,13 +99,13 @@ def test_the_list_has_one_row(c, screen):
 def test_a_new_host_pages_and_each_person_gets_one_update(c, screen):
     c.fire({GROWING: ALERTS[GROWING]}, host="host2")
     screen.open(f"{c.url('g2')}/#/incidents/{c.by_title()[CAUSE]['id']}")
-    screen.until("Send update")
-    screen.click("#update")
+    tap(screen, "#update")
     screen.type("#update-text", "the <b>spare</b> is booting")
-    screen.click("#dialog-submit")
+    tap(screen, "#dialog-submit")
     review(screen, "cause", "the <b>spare</b> is booting")
     screen.open("about:blank")
-    assert wait_for("the page for the new host", PATIENCE_S, lambda: c.pages(GROWING)[1:])[0]["path"] == "/storage-oncall"
+    page = wait_for("the page for the new host", PATIENCE_S, lambda: c.pages(GROWING)[1:])[0]
+    assert page["path"] == "/storage-oncall" and CAUSE in page["body"]["tocsin"]["explanation"]
     until_all_get(c, "is booting")
     # Only the network engineer's own acknowledgement may have a follow-up.
     assert {p["body"]["commonLabels"]["alertname"] for p in c.receiver.pages() if p["body"]["tocsin"]["event"] != "page"} <= {CAUSE}
@@ -107,41 +113,60 @@ def test_a_new_host_pages_and_each_person_gets_one_update(c, screen):
 
 def test_tocsinctl_attaches_the_new_host_and_sends_an_update(c):
     cause = c.by_title()[CAUSE]["id"][:8]
+    c.until_all_nodes("the new host", lambda found: found[GROWING]["state"] == "triggered")
     assert "40 incidents attached" in c.tocsinctl("incidents", "attach", cause, "--yes").stdout
-    assert c.by_title()[GROWING]["state"] == "acknowledged"
+    c.until_all_nodes("the attachment", lambda found: found[GROWING]["state"] == "acknowledged")
+    shown = c.tocsinctl("incidents", "show", c.by_title()[GROWING]["id"]).stdout
+    assert f"This incident is attached to {CAUSE}." in shown and "attached_to" not in shown
     failed = c.tocsinctl("incidents", "attach", cause, "000000", check=False)
     assert failed.returncode == 1 and "skipped incident 000000: the incident was not found" in failed.stderr
     assert "update accepted" in c.tocsinctl("incidents", "update", cause, "almost done").stdout
 
 
-@pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="waits for 5 minutes")
-def test_after_the_repair_and_a_failover_only_the_surviving_alert_pages(c):
-    before, holder = len(c.pages()), c.duty_holder("fra1")
-    c.fire({name: team for name, team in ALERTS.items() if name != SURVIVOR}, lasts_s=-1)
+def test_the_repair_leaves_one_incident_and_no_backup_was_paged(c):
+    c.shorten_first_step()
+    c.fire({CAUSE: ALERTS[CAUSE]}, lasts_s=-1)
+    c.until_all_nodes("the repair", lambda found: "release_at" in found[SURVIVOR])
+    assert "no longer active" in c.tocsinctl("incidents", "show", c.by_title()[SURVIVOR]["id"]).stdout
+    c.fire({name: team for name, team in ALERTS.items() if name not in (CAUSE, SURVIVOR)}, lasts_s=-1)
     c.fire({GROWING: ALERTS[GROWING]}, host="host2", lasts_s=-1)
+    c.until_all_nodes("the recovery", lambda found: [t for t in (ALARM, *ALERTS) if found[t]["state"] != "resolved"] == [SURVIVOR])
+    assert "/backup" not in {p["path"] for p in c.pages()}
+
+
+@pytest.mark.skipif(not IS_LONG, reason="waits for 5 minutes")
+def test_after_a_failover_only_the_surviving_alert_pages(c):
+    before, holder = len(c.pages()), wait_for("paging duty", PATIENCE_S, lambda: c.duty_holder("fra1"))
     c.kill(holder)
     wait_for("the failover", PATIENCE_S, lambda: c.duty_holder("fra1"))
     c.start_global(holder)
-    wait_for("the release", 300 + PATIENCE_S, lambda: c.pages(SURVIVOR)[1:])
-    assert [p["path"] for p in c.pages()[before:]] == ["/database-oncall"]
+    page = wait_for("the release", 300 + PATIENCE_S, lambda: c.pages(SURVIVOR)[1:], every=1)[0]
+    assert f"its cause {CAUSE} is resolved" in page["body"]["tocsin"]["explanation"]
+    assert [p["path"] for p in c.pages()[before:] if p["body"]["commonLabels"]["alertname"] in (ALARM, *ALERTS)] == ["/database-oncall"]
 
 
 def test_the_postmortem_and_the_report_include_the_attached_incidents(c, screen):
-    screen.open(f"{c.url('g3')}/#/postmortem?incident={c.by_title()[CAUSE]['id']}")
+    cause = c.by_title()[CAUSE]["id"]
+    story = ["41 incidents", "marked as cause", "is booting", "cause resolved", *(["its cause"] if IS_LONG else [])]
+
+    def has_story(text: str) -> bool:
+        return all(part in text.lower() for part in story)
+
+    wait_for("the history", PATIENCE_S, lambda: has_story(c.tocsinctl("postmortem", cause).stdout), every=1)
+    screen.open(f"{c.url('g1')}/#/postmortem?incident={cause}")
     review(screen, "postmortem", "41 incidents")
-    assert "is booting" in screen.text()
-    wait_for("the report", PATIENCE_S, lambda: json.loads(c.tocsinctl("report", "-o", "json").stdout)["summary"]["attached"] == 40)
-    assert "/backup" not in {p["path"] for p in c.pages()}
+    assert has_story(screen.text())
+    wait_for("the report", PATIENCE_S, lambda: json.loads(c.tocsinctl("report", "-o", "json").stdout)["summary"]["attached"] == 40, every=1)
 
 
 def test_selected_incidents_can_be_attached_to_a_new_incident(c, screen):
     c.fire({"HotRack": "mail", "HotDisk": "storage"})
     wait_for("the incidents", PATIENCE_S, lambda: {"HotRack", "HotDisk"} <= set(c.by_title()))
     screen.open(c.url("g1") + "/#/incidents?q=Hot")
-    screen.until("HotRack")
+    screen.until("HotRack", PATIENCE_S)
     for selector in ("#select-all", "#bulk-attach", "#cause-new"):
-        screen.click(selector)
+        tap(screen, selector)
     screen.type("#cause-title", "Cooling failure")
-    screen.click("#dialog-submit")
-    screen.until("Attached 2 incidents.")
+    tap(screen, "#dialog-submit")
+    screen.until("Attached 2 incidents.", PATIENCE_S)
     assert c.by_title()["HotRack"]["cause_title"] == "Cooling failure"
