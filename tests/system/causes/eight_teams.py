@@ -33,19 +33,24 @@ def outage(symptoms: int) -> dict[str, str]:
     return {CAUSE: "network"} | {f"Unreachable{n}": TEAMS[n % len(TEAMS)] for n in range(1, symptoms + 1)}
 
 
+def from_now(seconds: int) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + seconds))
+
+
 class Company(Cluster):
     def __init__(self, folder: str, programs: str, edge_programs: str) -> None:
         super().__init__(folder, programs, free_port_base(20), {"fra1": ["e1"]}, ["g1", "g2", "g3"])
         self.edge_programs = edge_programs
+        self.starts: dict[str, str] = {}  # By host.
         self.receiver = Receiver(self.port("receiver"), self.path("messages.jsonl"))
 
     def program(self, name: str) -> str:
         return os.path.join(self.edge_programs, name) if name == "tocsin-edge" and self.edge_programs else super().program(name)
 
     def fire(self, alerts: dict[str, str], host: str = "host1", lasts_s: int = 3600) -> None:
-        end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + lasts_s))
+        start, end = self.starts.setdefault(host, from_now(0)), from_now(lasts_s)
         assert self.post_alerts("fra1", "e1", [
-            {"labels": {"alertname": name, "team": team, "severity": "critical", "instance": host}, "endsAt": end}
+            {"labels": {"alertname": name, "team": team, "severity": "critical", "instance": host}, "startsAt": start, "endsAt": end}
             for name, team in alerts.items()]) == 200
 
     def pages(self, title: str = "") -> list[dict[str, Any]]:
