@@ -1081,7 +1081,9 @@ paths:
                         granted_site: &granted_site {type: string, description: The site whose grant the silence was created with.}
                         denied:
                           type: object
-                          description: Has the key `silence.save` with an error message if the user may not edit the silence.
+                          description: >-
+                            The error messages for `silence.save` and `silence.expire`, if the user may not edit this silence or a site grant
+                            does not allow expiring it.
                           additionalProperties: *text
         304: *not_modified
   /api/v1/silences/preview:
@@ -1114,6 +1116,7 @@ paths:
                       alerts: *integer
                       of_other_teams: *integer
                       incomplete: {type: boolean, description: Whether further local alerts may match.}
+                  hint: {type: string, description: How the user's grant for a site could cover the alerts of other teams.}
                   warning: *text
                   incidents: {type: array, items: {type: object, properties: {id: *text, title: *text, team: *text}}}
                   next: {type: array, description: The next start times of a recurring silence., items: *time}
@@ -2041,6 +2044,7 @@ components:
             Matchers for the incident's current and future alerts. To keep a silence from covering other teams, set its annotation
             `covered_teams` to the incident's team. Omitted for the link in a page, and if no label identifies the incident.
           items: {$ref: "#/components/schemas/Matcher"}
+        silence_site: {type: string, description: "A site at which a grant lets the user silence the incident, if the user's roles do not."}
         alarm_summary: *text
         first_alert: {$ref: "#/components/schemas/FirstAlert"}
         runbook_urls: {<<: *texts, description: "Up to 3 HTTP or HTTPS URLs from the annotation `runbook_url` or `runbook`, without credentials."}

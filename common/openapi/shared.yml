@@ -85,6 +85,7 @@ paths:
         - {name: forwarded, in: query, description: "If false, a global node omits the forwarded alerts.", schema: *boolean}
         - {name: team, in: query, description: Makes a global node select the alerts of this team and those below it., schema: *text}
         - {name: hosts_of, in: query, description: Makes a global node select the alerts for the hosts of this incident., schema: *text}
+        - {name: newest_first, in: query, description: Sorts the active alerts by their start instead of their severity., schema: *boolean}
       responses:
         <<: *rejections
         200:
