@@ -12,6 +12,7 @@
 #include "global/core/sites/stream_site_tables.h"
 
 #define COST_PER_ALERT 5
+#define PREFETCH_RECORDS 4
 #define INCIDENT_ALERTS_MAX 10000 /* The alerts of an incident whose hosts are looked up. */
 #define COMPARISONS_MAX 50000     /* A silence is compared with the alerts in a single step. */
 
@@ -159,6 +160,8 @@ bool local_alerts_count(const struct global *g, struct local_walk *w,
     VEC_EACH (&u, const struct site_record, it) {
         const struct snapshot_entry *e = it->entry;
 
+        if (u.v + u.n - it > PREFETCH_RECORDS)
+            snapshot_entry_prefetch(it[PREFETCH_RECORDS].entry);
         if ((e->kind == SNAPSHOT_ALERT || e->kind == SNAPSHOT_OMITTED_ALERTS) && states[e->state] &&
             (!q->one || e->key == q->fp))
             count_record(g, w, q, t, it);

@@ -4,6 +4,8 @@
 #include "common/core/api/overview/overview.h"
 
 #define FIXED_STRINGS 4
+#define PREFETCHED_BYTES 384 /* The size of a typical record. */
+#define CACHE_LINE_BYTES 64
 #define ENTRY_OVERHEAD_BYTES (sizeof(struct snapshot_entry) + 16)
 
 struct packed_record {
@@ -52,6 +54,12 @@ static struct packed_record *pack(const struct snapshot_record *r)
     LABELS_EACH (&r->labels, it)
         at = write_string(write_string(at, it->name), it->value);
     return p;
+}
+
+void snapshot_entry_prefetch(const struct snapshot_entry *e)
+{
+    for (size_t at = 0; at < PREFETCHED_BYTES; at += CACHE_LINE_BYTES)
+        __builtin_prefetch((const char *)e->packed + at);
 }
 
 const struct snapshot_record *snapshot_entry_unpack(const struct snapshot_entry *e,

@@ -41,5 +41,7 @@ void edge_snapshot_put(struct edge_snapshot *s, const struct snapshot_record *r)
 void edge_snapshot_remove(struct edge_snapshot *s, uint64_t key);
 void edge_snapshot_remove_inherited(struct edge_snapshot *s);
 const struct snapshot_entry *edge_snapshot_find(const struct edge_snapshot *s, uint64_t key);
+/* Loads the record into the cache, because a walk by key visits scattered allocations. */
+void snapshot_entry_prefetch(const struct snapshot_entry *e);
 const struct snapshot_record *snapshot_entry_unpack(const struct snapshot_entry *e,
                                                     struct unpacked_record *to);
