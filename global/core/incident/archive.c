@@ -107,9 +107,11 @@ void archive_append(struct global *g, struct incident *i)
 
 static void archive(struct global *g, struct incident *i)
 {
+    archive_remove(g, i);
+    if (node_context(g)->dry_run) /* It receives no late messages, so it needs no index. */
+        return;
     struct archive_keys keys = archive_keys_of(i, node_now(g).wall_ms);
 
-    archive_remove(g, i);
     i->archive.entries = xcalloc(keys.n, sizeof(*i->archive.entries));
     VEC_EACH (&keys, const uint64_t, key) {
         struct archive_entry *e = &i->archive.entries[i->archive.entries_n++];
