@@ -93,10 +93,10 @@ class World:
         for name in self.cluster.globals:
             write_history(self.cluster.path(f"data-{name}"), {team: company.members(team) for team in company.TEAMS}, 600, 29, now_ms)
 
-    def boot(self) -> None:
+    def boot(self, edge_settings: str = "") -> None:
         c = self.cluster
         c.make_pki()
-        c.write_configs(company.global_yml(), company.ALERTMANAGER_YML)
+        c.write_configs(company.global_yml(), edge_settings + company.ALERTMANAGER_YML)
         for team in company.DELEGATED:
             self.write_team_file(team, company.team_yml(team))
         with open(c.path("web.yml"), "r+", encoding="utf-8") as f:
