@@ -71,7 +71,7 @@ void story_check(struct sim *s, const struct story *story)
 
         if (a->attached_ms == 0)
             continue;
-        check_snooze_end(s, a, a->attached_ms + story->snooze_ms, n);
+        check_snooze_end(s, a, a->accepted_ms + story->snooze_ms, n);
         if (s->h.faults.n == 0)
             check_without_faults(s, story, n);
         if (a->confirmed_ms != 0)

@@ -111,6 +111,7 @@ static void on_attached(struct sim *s, struct sim_call *c, enum send_outcome out
         if (strstr(c->body, a->incident) == NULL)
             continue;
         a->attached_ms = c->sent_at;
+        a->accepted_ms = s->now;
         if (n > 1 && rand_chance(&s->rand.human, 3000))
             sim_schedule(s, s->now + seconds_between(s, 0, 720), on_answer)->a = n;
     }

@@ -21,6 +21,7 @@ enum fate {
 struct story_alert {
     char incident[32];
     int64_t attached_ms;
+    int64_t accepted_ms; /* The response to attaching, which a paused node sends late. */
     int64_t answered_ms, confirmed_ms; /* A later acknowledgement, and its status 200. */
     struct {
         int64_t *v;
