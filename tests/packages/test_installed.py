@@ -67,7 +67,7 @@ def test_scripts_are_plain_shell(script):
 
 def test_examples_have_no_mistake(installed):
     check = [os.path.join(PROGRAMS, "tocsinctl"), "check-config"]
-    examples = {os.path.basename(n): f for n, f in installed.items() if "/examples/" in n}
+    examples = {n.partition("/examples/")[2]: f for n, f in installed.items() if "/examples/" in n}
     edge = ["--federation.config", examples["federation.yml"], examples["alertmanager.yml"]]
     for args in (edge, ["--global.config", examples["global.yml"]]):
         done = subprocess.run([*check, *args], capture_output=True, text=True, check=False)
