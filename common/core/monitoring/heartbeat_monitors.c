@@ -181,7 +181,7 @@ void monitors_config(struct monitors *m, const struct monitor_rules *rules, stru
 
 struct monitor_row {
     int64_t since_ms; /* wall-clock time */
-    bool heard, missing;
+    bool heard, missing, expired;
     uint64_t schedule;
     int64_t covered_ms;
     struct job_failure failure;
@@ -191,6 +191,7 @@ static const struct json_field row_fields[] = {
     JSON_FIELD(struct monitor_row, "since_ms", since_ms),
     JSON_FIELD(struct monitor_row, "heard", heard, .optional = true),
     JSON_FIELD(struct monitor_row, "missing", missing, .optional = true),
+    JSON_FIELD(struct monitor_row, "expired", expired, .optional = true),
     JSON_FIELD(struct monitor_row, "schedule", schedule, .optional = true),
     JSON_FIELD(struct monitor_row, "covered_ms", covered_ms, .optional = true),
     JSON_FIELD(struct monitor_row, "failed_ms", failure.failed_ms, .optional = true),
@@ -225,6 +226,7 @@ int monitors_restore(struct monitors *m, struct str key, struct str value, struc
     monitor->since_mono_ms = now.mono_ms - ago_ms;
     monitor->received = row.heard;
     monitor->missing = monitor->stored_missing = row.missing;
+    monitor->alert_expired = row.expired;
     monitor->covered_wall_ms = clamp_i64(row.covered_ms, 0, now.wall_ms + EARLY_MAX_MS);
     monitor->failure = row.failure;
     if (monitor->rule == NULL)
@@ -251,8 +253,9 @@ static bool is_row_stale(const struct monitor *m)
 
 static void put_row(struct monitor *m, uint32_t kind, struct out *out)
 {
-    const struct monitor_row row = {m->since_wall_ms, m->received,        m->missing,
-                                    m->schedule_hash, m->covered_wall_ms, m->failure};
+    const struct monitor_row row = {m->since_wall_ms, m->received,      m->missing,
+                                    m->alert_expired, m->schedule_hash, m->covered_wall_ms,
+                                    m->failure};
     struct json_writer w;
     struct buf b;
 
@@ -327,6 +330,15 @@ void monitors_record_heartbeat(struct monitors *m, struct monitor *monitor, stru
     monitor->own_mono_ms = now.mono_ms;
     if (monitor->missing) /* report the recovery to the other nodes immediately */
         m->report_mono_ms = now.mono_ms;
+}
+
+void monitors_set_expired(struct monitors *m, struct monitor *monitor, bool expired)
+{
+    if (monitor->alert_expired == expired)
+        return;
+    monitor->alert_expired = expired;
+    monitor->stored_wall_ms = 0;
+    m->changed = true;
 }
 
 void monitors_failure_changed(struct monitors *m, struct monitor *monitor, bool is_new,

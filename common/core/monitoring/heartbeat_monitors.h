@@ -46,7 +46,7 @@ struct monitor {
     int64_t due_mono_ms;
     int64_t stored_wall_ms;
     uint64_t last_fp;   /* the alert of the last heartbeat; maintained by the caller */
-    bool alert_expired; /* that alert has expired; maintained by the caller */
+    bool alert_expired; /* that alert has expired; see monitors_set_expired */
     bool received;      /* at least one heartbeat has been received */
     bool missing;       /* result of the last monitors_run */
     bool stored_missing;
@@ -85,6 +85,8 @@ void monitors_record_heartbeat(struct monitors *m, struct monitor *monitor, stru
 void monitors_record_peer_heartbeat(struct monitors *m, struct monitor *monitor, int64_t ago_ms,
                                     struct now now);
 
+/* Stores whether the alert of the last heartbeat has expired. */
+void monitors_set_expired(struct monitors *m, struct monitor *monitor, bool expired);
 /* Stores the monitor's changed failure state. If `is_new`, there is a new failure, which counts as
  * a run of the job. */
 void monitors_failure_changed(struct monitors *m, struct monitor *monitor, bool is_new,

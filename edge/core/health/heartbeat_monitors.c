@@ -116,14 +116,14 @@ static bool is_kept_alive(const struct alert *a)
     return a->repeated && !a->timeout;
 }
 
-/* Records the expiry in the monitor, because an expired alert is soon deleted. */
-static void note_expiry(const struct edge *e, struct monitor *m)
+/* Records the expiry until the next heartbeat, because an expired alert is soon deleted. */
+static void note_expiry(struct edge *e, struct monitor *m)
 {
     const struct alert *a = alerts_find(edge_alerts(e), m->last_fp);
 
-    if (a != NULL)
-        m->alert_expired =
-            !a->firing && is_kept_alive(a) && !a->shortened && a->ends_wall_ms > a->updated_wall_ms;
+    if (a != NULL && !a->firing && is_kept_alive(a) && !a->shortened &&
+        a->ends_wall_ms > a->updated_wall_ms)
+        monitors_set_expired(&edge_modules(e)->monitors->all, m, true);
 }
 
 /* A monitor's row does not name its alert, so a restart has to find the alert again. */
@@ -187,7 +187,7 @@ bool edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
         if (m->rule != NULL && matchers_match(&m->rule->matchers, labels)) {
             monitors_record_heartbeat(&monitors->all, m, now);
             m->last_fp = labels_fingerprint(labels);
-            m->alert_expired = false;
+            monitors_set_expired(&monitors->all, m, false);
             matched = true;
         }
     }

@@ -183,6 +183,22 @@ static void an_expired_watchdog_is_reported_until_it_returns(void **state UNUSED
     }
 }
 
+static void a_restart_keeps_the_warning_about_an_expired_watchdog(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, FED DAILY);
+    (void)run_for(&w, 3 * MS_PER_MIN, true);
+    (void)run_for(&w, 5 * MS_PER_MIN, false);
+    restart(&w, MS_PER_S);
+    (void)run_for(&w, MS_PER_MIN, false);
+    assert_true(reports_expiry(&w));
+    (void)run_for(&w, MS_PER_MIN, true);
+    restart(&w, MS_PER_S);
+    assert_false(reports_expiry(&w));
+    teardown(&w);
+}
+
 static void the_alert_of_a_periodic_job_may_end_between_heartbeats(void **state UNUSED)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -352,6 +368,7 @@ int main(void)
         cmocka_unit_test(resolved_alert_does_not_count_as_a_heartbeat),
         cmocka_unit_test(restart_does_not_fire_resolve_or_repeat_the_alert),
         cmocka_unit_test(an_expired_watchdog_is_reported_until_it_returns),
+        cmocka_unit_test(a_restart_keeps_the_warning_about_an_expired_watchdog),
         cmocka_unit_test(the_alert_of_a_periodic_job_may_end_between_heartbeats),
         cmocka_unit_test(alert_is_forwarded_once_the_spool_has_room),
         cmocka_unit_test(removing_or_changing_a_monitor_resolves_its_alert),
