@@ -372,6 +372,26 @@ def test_the_root_policy_reaches_a_second_person_or_gets_a_note(tmp_path, old, n
         assert re.findall(r"(?m)^(0s|10m) +\S+ +(\w+)", printed) == [("0s", "alice"), ("10m", "alice"), ("10m", "bob"), ("10m", "carol")]
 
 
+@pytest.mark.parametrize(("count", "team"), [(50, "root"), (51, "root"), (51, "child")])
+def test_members_that_a_step_cannot_page_get_one_warning(tmp_path, count, team):
+    init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
+    path = tmp_path / "s/g1/global.yml"
+    config = load(path)
+    config["users"] += [{"name": f"user{n}", "notify": [{"receiver": "page-log"}]} for n in range(1, count)]
+    config["teams"].append({"name": "child", "owns": ["team=child"]})
+    config["teams"][team == "child"]["members"] = [user["name"] for user in config["users"]]
+    path.write_text(yaml.safe_dump(config))
+    assert re.findall(r'team "(\w+)": step 2 pages only the first 50', run(TOCSINCTL, "check-config", path)) == [team] * (count > 50)
+
+
+def test_a_misspelled_team_target_gets_one_error(tmp_path):
+    init(tmp_path / "s", "--user=alice", f"--port-base={free_port_base(4)}")
+    config = tmp_path / "s/g1/global.yml"
+    config.write_text(config.read_text().replace("{team: members}", "{team: member}"))
+    [error] = re.findall(r"global.yml:\d+: .*", run(TOCSINCTL, "check-config", config, status=1))
+    assert 'must be "members" or "parent"' in error
+
+
 def test_slack_is_a_valid_contact_method(tmp_path):
     init(tmp_path / "s", "--slack=https://slack.example.org/services/T/B/x", f"--port-base={free_port_base(4)}")
     check_nodes(tmp_path / "s")

@@ -192,8 +192,18 @@ static void check_team(const struct global_config *c, const struct team *t,
 static void check_members(const struct global_config *c, const struct team *t,
                           struct error_list *ret)
 {
-    for (size_t i = 0; i < t->policy->steps_n && !t->inherits_policy; i++) {
-        if (step_pages_members(&t->policy->steps[i]) && team_paged_members(c, t).n == 0)
+    for (size_t i = 0; i < t->policy->steps_n; i++) {
+        struct paged_members members;
+
+        if (!step_pages_members(&t->policy->steps[i]))
+            continue;
+        members = team_paged_members(c, t);
+        if (members.has_more && (members.team == t || !t->inherits_policy))
+            error_list_add(ret, t->line,
+                           "team \"" STR_FMT "\": step %zu pages only the first %d of the team's "
+                           "members; page a schedule or specific users instead",
+                           STR_ARG(t->name), i + 1, POLICY_TARGETS_MAX);
+        if (members.n == 0 && !t->inherits_policy)
             error_list_add(ret, t->line,
                            "team \"" STR_FMT "\": step %zu pages the team's members, but no user "
                            "is a member; add users to \"members\"",

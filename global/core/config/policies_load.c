@@ -15,8 +15,8 @@ static void parse_team(struct config_loader *l, const struct yaml_node *n, void 
     struct str word = config_str(l, n, "team");
     struct policy_target *t = ret;
 
-    t->kind = str_eq_c(word, "members") ? TARGET_MEMBERS : TARGET_PARENT;
-    if (t->kind == TARGET_PARENT && !str_eq_c(word, "parent"))
+    t->kind = str_eq_c(word, "parent") ? TARGET_PARENT : TARGET_MEMBERS;
+    if (t->kind == TARGET_MEMBERS && !str_eq_c(word, "members"))
         config_error(l, n->line,
                      "\"team\" in a step must be \"members\" or \"parent\"; to page a "
                      "specific team's responders, use a user, schedule or receiver");

@@ -22,11 +22,15 @@ struct paged_members team_paged_members(const struct global_config *c, const str
 
     for (; t != NULL && ret.n == 0; t = t->parent) {
         ret.team = t;
-        for (size_t i = 0; i < t->members.n && ret.n < POLICY_TARGETS_MAX; i++) {
+        for (size_t i = 0; i < t->members.n && !ret.has_more; i++) {
             const struct person *p = global_config_find_user(c, login_owner(c, t->members.v[i], a));
 
-            if (p != NULL && config_file_sees(t->file, p->file))
+            if (p == NULL || !config_file_sees(t->file, p->file))
+                continue;
+            if (ret.n < POLICY_TARGETS_MAX)
                 ret.v[ret.n++] = p;
+            else
+                ret.has_more = true;
         }
     }
     return ret;

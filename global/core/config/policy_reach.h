@@ -15,6 +15,7 @@ struct paged_members {
     const struct team *team; /* The team that lists them. */
     const struct person *v[POLICY_TARGETS_MAX];
     size_t n;
+    bool has_more; /* Further members did not fit. */
 };
 
 bool step_pages_members(const struct policy_step *step);
