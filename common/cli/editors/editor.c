@@ -209,7 +209,8 @@ static int save(const struct cli_args *a, const struct cli_http *http, const cha
     bool resets = cli_on(a, "reset"), replaces = am_text_of(preview, "replaces").n > 0;
     struct err err;
 
-    if (!cli_on(a, "yes") && !cli_confirm(replaces ? "Replace the scheduled change?" : "Save?"))
+    if (!cli_on(a, "yes") &&
+        !cli_confirm(replaces ? "Start the scheduled change together with this one?" : "Save?"))
         return cli_fail("nothing was saved; use --yes to skip the confirmation prompt");
     if (resets)
         path = cli_text("%s?version=%s", path, cli_escape(am_text_of(preview, "version")));

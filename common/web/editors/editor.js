@@ -36,7 +36,7 @@ function isOnScreen(e) {
  */
 function replacementQuestion(change) {
   return [banner("warning", `${change} If you save, it takes effect together with your change instead.`),
-    element("label", { class: "choice" }, element("input", { id: "replace-pending", type: "checkbox", required: "" }), "Replace the scheduled change")];
+    element("label", { class: "choice" }, element("input", { id: "replace-pending", type: "checkbox", required: "" }), "Start both changes together")];
 }
 
 /**

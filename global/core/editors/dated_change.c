@@ -6,6 +6,7 @@
 #include "global/core/editors/keep_shift.h"
 #include "global/core/overlay/departures.h"
 #include "global/core/overlay/layer_versions.h"
+#include "global/core/overlay/pending_changes.h"
 #include "global/core/overlay/substitution.h"
 
 #include <errno.h>
@@ -268,7 +269,7 @@ static void append_old_versions(struct builder *b, size_t origin)
 
         if (is_cut && is_pending) {
             note_change(b, min_i64(l->start_local_ms, end_ms));
-            if (i > first && l->start_local_ms != end_ms)
+            if (i > first && l->start_local_ms != end_ms && !pending_change_is_empty(c->old, i))
                 note_displaced(b, i);
             continue;
         }

@@ -213,6 +213,7 @@ def test_replacing_a_pending_change_needs_a_confirmation_on_screen(w, screen):
     screen.effect()
     assert screen.run("""const box = document.getElementById('replace-pending').getBoundingClientRect();
                          return document.elementFromPoint(box.x + 5, box.y + 5).id""") == "replace-pending"
+    screen.until("Start both changes together")
     screen.check("replace")
     screen.tap("#dialog-submit", "#dialog-submit")
     assert screen.has("dialog form:invalid:not([aria-busy])") and w.value(ROTATION) == scheduled

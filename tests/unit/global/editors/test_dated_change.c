@@ -169,6 +169,25 @@ static void a_second_change_follows_or_replaces_a_pending_one(void **state UNUSE
     world_clear(&world);
 }
 
+static void a_pending_change_that_was_undone_is_not_shown(void **state UNUSED)
+{
+    static const char schedule[] = "/api/v1/schedules/ops";
+
+    begin(CONFIG(WEEKLY("")));
+    save("users", "[\"alice\",\"bob\",\"cleo\",\"dan\"]", "2023-12-04");
+    assert_contains(ask("GET", schedule, "", "", 200), "It adds dan.");
+    save("users", "[\"cleo\",\"bob\",\"alice\"]", "2023-12-04");
+    assert_contains(ask("GET", schedule, "", "", 200), "It changes the order or times");
+    save("users", "[\"bob\",\"cleo\",\"alice\"]", "2023-12-04");
+    assert_lacks(ask("GET", schedule, "", "", 200), "scheduled for");
+    assert_lacks(ask("POST", PREVIEW, "", change(0, "every", "\"2d\"", "next-handoff"), 200),
+                 "scheduled for");
+    save("every", "\"1d\"", "2023-12-18");
+    assert_contains(ask("POST", PREVIEW, "", change(0, "every", "\"2d\"", "next-handoff"), 200),
+                    "is scheduled for Mon 18 Dec");
+    world_clear(&world);
+}
+
 static void a_rejected_date_gets_its_reason(void **state UNUSED)
 {
     begin(CONFIG(WEEKLY("")));
@@ -358,6 +377,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_old_rotation_runs_until_the_change),
         cmocka_unit_test(a_second_change_follows_or_replaces_a_pending_one),
+        cmocka_unit_test(a_pending_change_that_was_undone_is_not_shown),
         cmocka_unit_test(a_rejected_date_gets_its_reason),
         cmocka_unit_test(another_shift_for_a_removed_person_gets_a_warning),
         cmocka_unit_test(past_shifts_outlast_their_layers),
