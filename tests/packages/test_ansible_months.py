@@ -7,7 +7,7 @@ import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from ansible_guide import PATIENCE_S, SITES, assert_pages, guide, incident_titles, install, run, send_alert, wait_until_healthy
+from ansible_guide import DIRECTORY, PATIENCE_S, SITES, assert_pages, guide, incident_titles, install, run, send_alert, wait_until_healthy
 from ansible_hosts import NODES, Hosts
 from cluster import wait_for
 from hosts import ROOT, bare_system, package
@@ -110,6 +110,18 @@ def test_the_newest_backups_restore(hosts):
     assert "Day200" in incident_titles(hosts) and "Restored" in run(hosts, "tocsinctl silence query")
     assert_pages(hosts, "AfterRestore")
     assert_no_alarm(hosts)
+
+
+def test_renewal_needs_a_vault_password_only_for_encrypted_variables(hosts):
+    encrypt = "ansible-vault encrypt --vault-password-file ~/.tocsin-vault-password"
+    run(hosts, f"echo sesame >~/.tocsin-vault-password; {encrypt} config/people.yml secrets/cluster.key")
+    run_jobs(hosts)
+    run(hosts, f"mkdir group_vars; echo 'ansible_user: root' >group_vars/all.yml; {encrypt} group_vars/all.yml")
+    with pytest.raises(AssertionError):
+        run_jobs(hosts)
+    hosts.control.write(f"{DIRECTORY}/ansible.cfg", guide("setup.md", "Encrypt secrets in Git", "ini")[0])
+    run_jobs(hosts)
+    assert "ok: [e2.ams1.example.org]" in hosts.control.read(f"{DIRECTORY}/.rollout/renew.log")
 
 
 def test_the_same_checks_fail_without_renewal(hosts):
