@@ -152,13 +152,16 @@ static void add_people(struct buf *b, const struct plan *p)
     if (p->contact == CONTACT_EMAIL || p->contact == CONTACT_SLACK)
         buf_add_str(b, STR("    # Email and chat are unlikely to wake anyone, so add SMS or calls "
                            "before you go on call.\n"));
+    if (p->contact == CONTACT_SLACK || p->contact == CONTACT_WEBHOOK)
+        buf_add_str(b, STR("    # This receiver has one URL. If it reaches only you, give each "
+                           "colleague their own receiver.\n"));
     buf_add_fmt(b,
                 "    notify:\n"
                 "      - {receiver: %s}\n"
                 "\n"
                 "# The users of a layer take turns being on call. To add someone without moving "
                 "the current shift,\n"
-                "# use the editor, or also set a future date, as in joins: {bob: 2030-01-07}.\n"
+                "# use the editor, or also set a future date, as in joins: {bob: YYYY-MM-DD}.\n"
                 "schedules:\n"
                 "  - name: %s\n"
                 "    time_zone: UTC\n"
@@ -373,6 +376,7 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
         "  steps:\n"
         "    - {notify: [{receiver: standby-oncall, schedule: %s}], delay: 10m}\n"
         "    # One recipient must have a fixed address, which works without a roster.\n"
+        "    # Add each new colleague to this step, so that a missed page reaches someone else.\n"
         "    - {notify: [{receiver: standby-pager, user: %s}], delay: 10m}\n"
         "receivers:\n"
         "  - name: standby-oncall\n",

@@ -137,6 +137,14 @@ class InitSetup(Setup):
         for block in blocks("onboarding.md", "Add a user without Ansible", "yaml"):
             merge(self.files[block.split()[1]], self.with_hash(block))
 
+    def reload_edges(self, change):
+        """Applies `change` to the parsed federation.yml of every edge."""
+        for host in self.hosts.keys() - self.globals:
+            document = yaml.safe_load(self.etc(host, "federation.yml").read_text())
+            change(document)
+            self.etc(host, "federation.yml").write_text(yaml.safe_dump(document))
+            self.run(shlex.join(["ssh", host, *blocks("onboarding.md", "Add the person to the standby steps", "sh")]))
+
     def delete_bob(self):
         self.config["users"] = [user for user in self.config["users"] if user["name"] != "bob"]
         self.config["teams"][0]["members"].remove("bob")

@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 import yaml
-from guide_setups import PATIENCE_S, ROOT, AnsibleSetup, InitSetup, blocks, unit_command, wait_for
+from guide_setups import PATIENCE_S, ROOT, AnsibleSetup, InitSetup, blocks, merge, unit_command, wait_for
 
 TODAY = datetime.now(UTC).date()
 ROTATIONS = pytest.mark.parametrize(("was_edited", "uses_editor"), [(False, False), (False, True), (True, True)],
@@ -129,3 +129,19 @@ def test_a_leaver_moves_no_current_shift_and_opens_no_alarm(s, was_edited, uses_
     s.apply()
     s.run(filled(s, re.search(r"`(tocsinctl edit reset .*?)`", (ROOT / "docs/operate/people.md").read_text())[1]))
     assert_shifts_without_alarms(s, "carol", "alice", "carol")
+
+
+def test_standby_reaches_a_hire_if_the_first_user_misses_the_page(with_init):
+    s = with_init
+    [block] = blocks("onboarding.md", "Add the person to the standby steps", "yaml")
+    example = yaml.safe_load(block.replace("smtp.example.org:587", s.smtp.address))
+
+    def add_bob(federation):
+        federation["standby"]["steps"][-1:] = example["standby"]["steps"]
+        merge(federation, {"receivers": example["receivers"]})
+
+    s.add_bob()
+    s.apply()
+    s.reload_edges(add_bob)
+    wait_for("the reload", PATIENCE_S, lambda: "standby-bob" in s.run("tocsinctl standby show"), every=0.5)
+    assert re.search(r"bob +standby-bob .*10m", s.run("tocsinctl standby show"))
