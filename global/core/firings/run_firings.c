@@ -85,10 +85,24 @@ static bool is_steady_since_step(const struct incident *i, const struct report *
                               report->firing.steady.epoch, report->firing.steady.episode);
 }
 
-static bool has_returned_since_step(const struct incident *i, const struct report *report)
+/* Behind a load balancer, the alert may return at another edge, whose own report has no gap. */
+static bool follows_certain_gap(const struct global *g, const struct report *report)
 {
-    if (episode_id_cmp(report->firing.steady, report->firing.first) <= 0 ||
-        is_steady_since_step(i, report))
+    for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
+        if (p->incident != report->incident || p->s.firing || p->s.in_doubt)
+            continue;
+        if (row_end_is_conclusive(&p->s) &&
+            p->firing.episode.to_mono_ms <= report->firing.steady_mono_ms &&
+            report_continues_peer(g, report, p))
+            return true;
+    }
+    return episode_id_cmp(report->firing.steady, report->firing.first) > 0;
+}
+
+static bool has_returned_since_step(const struct global *g, const struct incident *i,
+                                    const struct report *report)
+{
+    if (is_steady_since_step(i, report) || !follows_certain_gap(g, report))
         return false;
     /* Another edge may have reported the same return just before the step. */
     for (const struct report *p = NULL; (p = report_next_peer(report, p)) != NULL;) {
@@ -107,7 +121,7 @@ static void review_relapses(const struct global *g, struct incident *i)
         int64_t returned_ms = report->firing.steady_mono_ms;
         int64_t new_ms = returned_ms + node_config(g)->reopen_window_ms;
 
-        if (!needs_answer(report) || !has_returned_since_step(i, report))
+        if (!needs_answer(report) || !has_returned_since_step(g, i, report))
             continue;
         if (new_ms <= (report->holds_open ? now.mono_ms : report->firing.episode.to_mono_ms))
             facts_note_new_firing(&i->facts, now.wall_ms - (now.mono_ms - new_ms));
