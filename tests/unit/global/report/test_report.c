@@ -119,7 +119,7 @@ static void percentiles_use_the_nearest_rank(void **state UNUSED)
         add((struct incident_summary){.opened_wall_ms = MONDAY,
                                       .acknowledged_wall_ms = n <= 4 ? MONDAY + n * 1000 + 999 : 0,
                                       .resolved_wall_ms = MONDAY + n * MS_PER_MIN});
-    assert_contains(report("teams"), "\"storage\",11,11,0,4,11,0,0,0,0,2,4,360,600,0,0,0,0\r\n");
+    assert_contains(report("teams"), "\"storage\",11,11,0,4,11,0,0,0,0,2,4,360,600,0,0,0,0,0\r\n");
 }
 
 static void incidents_and_pages_count_when_they_happen(void **state UNUSED)
@@ -128,7 +128,7 @@ static void incidents_and_pages_count_when_they_happen(void **state UNUSED)
                                   .pages = &(struct summary_page){MONDAY, STR("chat"), 0, 0},
                                   .pages_n = 1});
     add_page("storage", HOURS(72), "chat", 0);
-    assert_contains(report("teams"), "\"storage\",0,0,0,0,0,0,1,0,0,,,,,1,0,1,0\r\n");
+    assert_contains(report("teams"), "\"storage\",0,0,0,0,0,0,1,0,0,,,,,1,0,1,0,0\r\n");
     assert_lacks(report("people"), "chat");
 }
 
@@ -144,7 +144,7 @@ static void the_newest_summary_wins_but_never_loses_pages(void **state UNUSED)
                                   .team = STR("disks"),
                                   .opened_wall_ms = HOURS(11),
                                   .resolved_wall_ms = HOURS(13)});
-    assert_contains(report("teams"), "\"disks\",1,1,0,0,1,0,1,0,0,,,7200,7200,1,0,1,0\r\n");
+    assert_contains(report("teams"), "\"disks\",1,1,0,0,1,0,1,0,0,,,7200,7200,1,0,1,0,0\r\n");
     assert_lacks(report("teams"), "storage");
     add((struct incident_summary){.id = s.id, .opened_wall_ms = HOURS(50)}); /* The ID is reused. */
     assert_contains(report(""), "\"summary\":{\"incidents\":2,");
