@@ -322,8 +322,8 @@ paths:
       operationId: listRelatedIncidents
       summary: List related and attached incidents
       description: >-
-        Lists up to 500 open incidents. These are the incident itself, those that began at its sites within 5 minutes of it, those that
-        are attached to it, and their causes.
+        Lists up to 500 open incidents. These are the incident itself, the incidents that began at its sites within 5 minutes of it,
+        its attached incidents, and their causes.
       parameters: *incident_id
       responses:
         <<: *rejections

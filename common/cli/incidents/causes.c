@@ -201,7 +201,7 @@ static const struct cli_command commands[] = {
         .args = "ID",
         .summary = "List the incidents that began together with an incident",
         .text = "Lists the open incidents that began at the same sites within 5 minutes of the\n"
-                "incident, and those that are attached to it.\n\n"
+                "incident, and its attached incidents.\n\n"
                 "Example:\n"
                 "  tocsinctl incidents related 4f1c0a9b",
         .sets = {CLI_SET(cli_http_options)},

@@ -303,7 +303,7 @@ static const struct cli_command commands[] = {
     },
     {
         .name = "sites silences",
-        .summary = "List global silences and those of all sites",
+        .summary = "List the global and local silences of all sites",
         .text = "Lists the active and pending silences. The options hide the silences that\n"
                 "cannot apply to the selected alerts. To change a silence whose ORIGIN is a\n"
                 "site, use \"tocsinctl silence\" with the ID and EDGE that -o extended shows.\n\n"
