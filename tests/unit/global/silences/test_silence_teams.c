@@ -471,8 +471,7 @@ static void a_later_site_grant_does_not_widen_a_silence(void **state UNUSED)
 
 #define SITE_GRANT(users) \
     PAT_IN_PLAT \
-        "access: {accounts: [rita, pat, quinn, hands], grants: [{sites: [fra1], users: [" users \
-        "]}]}"
+    "access: {accounts: [rita, pat, quinn, hands], grants: [{sites: [fra1], users: [" users "]}]}"
 
 static void an_editor_without_the_grant_keeps_only_their_own_teams(void **state UNUSED)
 {
