@@ -22,8 +22,10 @@ ADDED_IN_0_4 = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v
                 "GET /api/v1/test-page", "POST /api/v1/test-page/confirm", "GET /api/v1/status"}
 # The paths that were added in 0.5.0.
 ADDED_IN_0_5 = re.compile(r"/api/v1/(edits|editors|standby|sms|full-names|postmortem|users(/\{name\}(/profile|/contact-code)?)?$)")
+# The routes that were added in 0.7.0.
+ADDED_IN_0_7 = {"GET /api/v1/incidents/{id}/related", "POST /api/v1/incidents/{id}/attach", "POST /api/v1/incidents/{id}/update"}
 # The routes that no release has, each as "METHOD PATH".
-UNRELEASED: list[str] = ["GET /api/v1/incidents/{id}/related", "POST /api/v1/incidents/{id}/attach", "POST /api/v1/incidents/{id}/update"]
+UNRELEASED: list[str] = []
 
 
 def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str, str, str, str], int]:
@@ -34,6 +36,7 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
                 is_missing = release.precedes("0.4.0") and f"{method} {path}" in ADDED_IN_0_4
                 is_missing |= release.precedes("0.4.1") and (path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/"))
                 is_missing |= release.precedes("0.5.0") and bool(ADDED_IN_0_5.match(path))
+                is_missing |= release.precedes("0.7.0") and f"{method} {path}" in ADDED_IN_0_7
                 is_missing |= f"{method} {path}" in UNRELEASED
                 if not is_missing and (release.version != "0.2.0" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): worlds[tier].attempt(c, method, path).status for c in callers})
