@@ -389,6 +389,10 @@ def test_a_replay_reproduces_a_recorded_run(make_cluster, tmp_path):
     def replay(changes, status, node="g1"):
         return plan(tmp_path, changes, node_flag(cluster, node), "--replay=1h", "--list-pages", old=config, status=status)
 
+    def replayed_steps(node):
+        return [datetime.datetime.fromisoformat(p["at"]) for p in replay({}, 0, node)["replay_pages"]
+                if p["configuration"] == "old" and p["title"] == "Escalates"]
+
     assert cluster.tocsinctl("silence", "add", "Quiet", "-c", "c", "-a", "a", f"--alertmanager.url={cluster.edge_url('ams1', 'e1')}")
     fire(cluster, "ams1", "Quiet", "storage")
     fire(cluster, "fra1", "Escalates", "network")
@@ -402,6 +406,11 @@ def test_a_replay_reproduces_a_recorded_run(make_cluster, tmp_path):
     wait_for("the acknowledgement", PATIENCE_S, lambda: incident(cluster, "TwoSites")["state"] == "acknowledged")
     act(cluster, "g1", "TwoSites", "unack")
     wait_for_pages(5)
+    # A replay counts from when its node received the alert, which can be later than at the node that paged.
+    for node in cluster.globals:
+        wait_for(f"the second step at {node}", PATIENCE_S, lambda node=node: len(replayed_steps(node)) >= 2)
+        first, second = replayed_steps(node)
+        assert second - first == datetime.timedelta(seconds=5)
     fire(cluster, "fra1", "Escalates", "network", startsAt="2020-01-01T00:00:00Z", endsAt=datetime.datetime.now(datetime.UTC).isoformat())
     wait_for("the resolve", PATIENCE_S, lambda: incident(cluster, "Escalates")["state"] == "resolved")
     fire(cluster, "fra1", "Last", "storage")
