@@ -25,6 +25,8 @@ static struct test_edge {
     const char *group;    /* NULL for the main group. */
     size_t served, bytes; /* The requests that were looked at, and the size of all parts. */
     bool is_cut, loses_responses, loses_batches;
+    bool sees_crowd; /* The node reports 200 edges, and takes a second to respond. */
+    unsigned delayed_ticks;
 } edges[2];
 
 static void start_edge(size_t i, const char *federation, const char *uuid)
@@ -45,6 +47,7 @@ static void serve(struct test_edge *e, struct driver_send s)
     const char *what = strrchr(s.url.p, '/') + 1;
     bool is_part = strcmp(what, "snapshots") == 0;
     struct engine_delivery d = {.send_id = s.id, .outcome = SEND_NOT_SENT};
+    struct buf body CLEARED = BUF_EMPTY;
 
     if (s.body.n == 0) /* The long poll stays open. */
         return;
@@ -52,10 +55,16 @@ static void serve(struct test_edge *e, struct driver_send s)
     if (!e->is_cut && !(e->loses_batches && strcmp(what, "batches") == 0)) {
         const struct peer from = {"fra1", e == edges ? "e1" : "e2", e->group};
         const struct answer *a = world_answer(&w, world_post(&w, from, what, s.body.p));
+        const char *count = e->sees_crowd ? strstr(a->body, "\"edges\":2") : NULL;
 
         d.outcome = is_part && e->loses_responses ? SEND_AMBIGUOUS : SEND_ANSWERED;
         d.status = a->status;
         d.body = str_from(a->body);
+        if (count != NULL) {
+            buf_add_fmt(&body, "%.*s\"edges\":200%s", (int)(count - a->body), a->body,
+                        strchr(count, '2') + 1);
+            d.body = buf_str(&body);
+        }
     }
     driver_deliver_full(&e->d, &d);
 }
@@ -66,6 +75,8 @@ static void run(int seconds)
         world_run_to(&w, w.now.mono_ms + 100);
         for (struct test_edge *e = edges; e < edges + 2; e++) {
             driver_advance(&e->d, 100);
+            if (e->sees_crowd && e->served < e->d.sends.n && ++e->delayed_ticks % 10 != 0)
+                continue;
             while (e->served < e->d.sends.n)
                 serve(e, e->d.sends.v[e->served++]);
         }
@@ -374,6 +385,20 @@ static void nothing_is_sent_during_a_backlog(void **state UNUSED)
     assert_contains(ALERTS(""), "Fan");
 }
 
+static void nothing_is_sent_during_a_mass_reconnection(void **state UNUSED)
+{
+    edges[0].is_cut = true;
+    run(20);
+    post(0, "Fan", 1, FIRING);
+    edges[0].is_cut = false;
+    edges[0].sees_crowd = true;
+    edges[0].bytes = 0;
+    run(30);
+    assert_int_equal(edges[0].bytes, 0);
+    run(30);
+    assert_contains(ALERTS(""), "Fan");
+}
+
 static int send_part(struct peer from, bool first, const char *records)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -456,6 +481,7 @@ int main(void)
         TEST(large_alerts_and_further_silences_are_only_counted),
         TEST(lost_responses_do_not_affect_the_uplink),
         TEST(nothing_is_sent_during_a_backlog),
+        TEST(nothing_is_sent_during_a_mass_reconnection),
         TEST(invalid_parts_change_nothing),
         TEST(parts_are_limited_and_are_not_contact),
     };
