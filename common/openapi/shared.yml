@@ -939,6 +939,7 @@ components:
                     inhibited_by: {type: array, items: {type: object, properties: {fingerprint: *text, alertname: *text}}}
                     muted_by: *texts
                     suppressed: *text
+                    inhibited: {type: boolean, description: True if a rule of the global tier inhibits the alert. Otherwise absent.}
                     team: *text
                     local:
                       type: object

@@ -54,6 +54,10 @@ def test_an_incident_inhibits_alerts_at_all_sites_until_it_resolves(tmp_path):
         assert [i["id"] for i in cluster.ask("g2", f"/api/v1/incidents/{source}")[1]["inhibits"]] == [target["id"]]
         assert "\ntocsin_global_incidents_inhibited 1\n" in cluster.ask("g1", "/metrics")[1]
 
+        states = {(row.split()[0], name, "suppressed" in row) for row in ctl("sites", "alerts").splitlines()
+                  for name in ("BackboneDown", "UpstreamUnreachable") if name in row}
+        assert states == {("fra1", "BackboneDown", False), ("fra1", "UpstreamUnreachable", True), ("ams1", "UpstreamUnreachable", True)}
+
         row = next(line.split() for line in ctl("incidents", "list").splitlines() if line.startswith(target["id"]))
         assert (row[1], row[-1]) == ("inhibited", source)
         assert f"because incident {source} (BackboneDown) inhibits this incident" in ctl("incidents", "show", target["id"])

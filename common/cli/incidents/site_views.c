@@ -173,8 +173,9 @@ static void add_alert(struct json_object *rows, struct json_object *alert)
 {
     struct json_object *row = add_row(rows, json_find_nocase(alert, "labels"));
     struct json_object *local = json_find_nocase(alert, "local");
-    bool is_suppressed =
-        am_length(am_list_of(alert, "silenced_by")) > 0 || am_text_of(alert, "suppressed").n > 0;
+    bool is_suppressed = am_length(am_list_of(alert, "silenced_by")) > 0 ||
+                         am_text_of(alert, "suppressed").n > 0 ||
+                         am_flag_of(alert, "inhibited", false);
 
     objects_merge(row, alert);
     objects_set_text(row, "summary", am_text_of(json_find_nocase(alert, "annotations"), "summary"));

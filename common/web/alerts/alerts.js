@@ -19,7 +19,7 @@ import { badge, emptyState, heading, searchBox } from "../lib/ui.js";
  * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} SilenceRef A silence that mutes an alert.
  * @typedef {{fingerprint: string, labels: Record<string, string>, annotations: Record<string, string>, starts_at: string,
  *   generator_url?: string, silenced_by: SilenceRef[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
- *   suppressed?: string, local?: {state: string, edge_url: string}}} Alert
+ *   suppressed?: string, inhibited?: boolean, local?: {state: string, edge_url: string}}} Alert
  * @typedef {{labels: Record<string, string>, receiver?: string, muted_by?: string[], alerts: number, active: number, severity: string,
  *   shown: Alert[], local?: number, omitted?: number}} Group
  * @typedef {{alerts: number, active: number, local?: number, matching_groups: number, groups: Group[]}} List
@@ -159,6 +159,7 @@ function suppressionReasons(a) {
     ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${displayName(s.created_by)} until `, when(s.ends_at),
       s.comment && `: ${s.comment}`]),
     ...(a.inhibited_by || []).map(i => [element("a", { href: `#/alerts?fingerprint=${i.fingerprint}` }, `inhibited by ${i.alertname || "another alert"}`)]),
+    ...(a.inhibited ? [["inhibited by another incident"]] : []),
     ...(a.muted_by || []).map(name => [`muted by time interval ${name}`]),
     ...(how === "silence" ? [["silenced at its site"]] : how === "inhibited" ? [["inhibited by another alert"]]
       : a.suppressed === "muted:group_wait" ? [["waiting for its route's group_wait"]] : how ? [[`muted by time interval ${what}`]] : []),

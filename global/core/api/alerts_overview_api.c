@@ -189,6 +189,7 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
     json_put_str(w, "team", team_of(g, report)->name);
     put_silences(w, g, report);
     json_put_str(w, "suppressed", report_edge_cause(report));
+    json_put_flag(w, "inhibited", report_is_inhibited(report));
     json_close_object(w);
     return true;
 }
