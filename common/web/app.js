@@ -2,17 +2,17 @@
  * the tab is visible. */
 import { errorView } from "./frame/error_view.js";
 import { frame, highlightNav } from "./frame/frame.js";
-import { forgetOutcome, home } from "./incidents/incident.js";
 import { parseFragment } from "./frame/links.js";
 import * as login from "./frame/login.js";
 import { isLoginAddress, loginMethods, loginView, requestedAddress } from "./frame/login_view.js";
 import { loadNames } from "./lib/names.js";
 import { resetNode, showClockSkew, showNode, showStale } from "./frame/notices.js";
 import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, usesPasswordPrompt } from "./lib/page.js";
+import { home } from "./frame/link_prefix.js";
 import { isCurrent, view as displayed } from "./frame/places.js";
 import * as presence from "./frame/presence.js";
 import { disableView, display } from "./frame/renew.js";
-import { findRoute } from "./routes.js";
+import { findRoute, preloadViews } from "./routes.js";
 import { edge } from "./tier.js";
 
 const LIVENESS_CHECK_MS = 10000; // How long to wait for a response before checking whether the node is reachable.
@@ -100,6 +100,12 @@ function focusLoginView() {
   /** @type {HTMLElement | null} */ (document.querySelector("#login-view :is(button, input)"))?.focus();
 }
 
+/** Makes the views discard their selections and the result of the last action. */
+function leaveView() {
+  dispatchEvent(new Event("leaveview"));
+  setErrorBanner("undone");
+}
+
 /** Called after a logout in this tab or another. A page link does not depend on the login, so its view stays. */
 function onLogout() {
   const e = new ApiError(401, "You have logged out.");
@@ -110,8 +116,7 @@ function onLogout() {
   }
   logouts++;
   loginRequired = true;
-  forgetOutcome();
-  setErrorBanner("undone");
+  leaveView();
   showLoadError(e, e.message);
 }
 
@@ -308,8 +313,7 @@ frame(home);
 resetNode();
 document.getElementById("top")?.append(who);
 addEventListener("hashchange", () => {
-  forgetOutcome();
-  setErrorBanner("undone");
+  leaveView();
   load();
 });
 document.addEventListener("visibilitychange", () => {
@@ -321,4 +325,4 @@ document.addEventListener("visibilitychange", () => {
 addEventListener("online", refresh);
 addEventListener("refreshview", load);
 setInterval(markIfStale, STALE_CHECK_MS);
-load().then(scheduleRefresh);
+load().then(scheduleRefresh).then(preloadViews);

@@ -1,24 +1,7 @@
 /* The table of views. It maps the first part of the URL fragment to the function that renders the view. */
-import { alerts } from "./alerts/alerts.js";
-import { audit } from "./audit/audit.js";
-import { digest } from "./incidents/digest.js";
-import { history } from "./history/history.js";
-import { homeView } from "./home/home.js";
-import { home, incident } from "./incidents/incident.js";
-import { incidents } from "./incidents/incidents.js";
+import { home } from "./frame/link_prefix.js";
+import { check } from "./frame/presence.js";
 import { element } from "./lib/page.js";
-import { people, personView } from "./people/people.js";
-import { profileView } from "./people/profile.js";
-import { postmortem } from "./history/postmortem.js";
-import { reports } from "./reports/reports.js";
-import { schedule } from "./schedules/schedule.js";
-import { schedules } from "./schedules/schedules.js";
-import { silenceForm } from "./silences/silence_form.js";
-import { silence, silences } from "./silences/silences.js";
-import { sites } from "./status/sites.js";
-import { status } from "./status/status.js";
-import { team } from "./teams/team.js";
-import { teams } from "./teams/teams.js";
 import { edge } from "./tier.js";
 import { emptyState, heading } from "./lib/ui.js";
 
@@ -35,6 +18,57 @@ import { emptyState, heading } from "./lib/ui.js";
  * @property {"edge" | "global"} [tier] The only tier that has the view. By default, both have it.
  * @property {boolean} [refreshes] False for forms, and for views that make the node run a search. The default is true.
  */
+
+/** @type {(() => Promise<unknown>)[]} */
+const loaders = [];
+let isFirstView = true;
+
+/**
+ * Defers loading a view's modules, so that the first view does not wait for those of all the others.
+ * @template {unknown[]} Args
+ * @param {() => Promise<(...args: Args) => Promise<Node[]>>} load
+ * @returns {(...args: Args) => Promise<Node[]>}
+ */
+function lazy(load) {
+  loaders.push(load);
+  return async (...args) => {
+    const render = await load().catch(async () => {
+      await check(); // An unreachable node is reported as an outage.
+      if (!isFirstView) location.reload(); // Browsers do not retry a failed import until the document is reloaded.
+      throw new Error("The browser could not load the scripts of this view.");
+    });
+    return render(...args);
+  };
+}
+
+/** Loads the remaining views, so that an open tab does not mix the modules of two releases after an upgrade. */
+export async function preloadViews() {
+  isFirstView = false;
+  // Loading one view at a time leaves connections for the user's actions. A failure is handled when its view is opened.
+  await loaders.reduce((previous, load) => previous.then(load), /** @type {Promise<unknown>} */ (Promise.resolve())).catch(() => undefined);
+}
+
+const alerts = lazy(async () => (await import("./alerts/alerts.js")).alerts);
+const audit = lazy(async () => (await import("./audit/audit.js")).audit);
+const digest = lazy(async () => (await import("./incidents/digest.js")).digest);
+const history = lazy(async () => (await import("./history/history.js")).history);
+const homeView = lazy(async () => (await import("./home/home.js")).homeView);
+const incident = lazy(async () => (await import("./incidents/incident.js")).incident);
+const incidents = lazy(async () => (await import("./incidents/incidents.js")).incidents);
+const people = lazy(async () => (await import("./people/people.js")).people);
+const personView = lazy(async () => (await import("./people/people.js")).personView);
+const profileView = lazy(async () => (await import("./people/profile.js")).profileView);
+const postmortem = lazy(async () => (await import("./history/postmortem.js")).postmortem);
+const reports = lazy(async () => (await import("./reports/reports.js")).reports);
+const schedule = lazy(async () => (await import("./schedules/schedule.js")).schedule);
+const schedules = lazy(async () => (await import("./schedules/schedules.js")).schedules);
+const silenceForm = lazy(async () => (await import("./silences/silence_form.js")).silenceForm);
+const silence = lazy(async () => (await import("./silences/silences.js")).silence);
+const silences = lazy(async () => (await import("./silences/silences.js")).silences);
+const sites = lazy(async () => (await import("./status/sites.js")).sites);
+const status = lazy(async () => (await import("./status/status.js")).status);
+const team = lazy(async () => (await import("./teams/team.js")).team);
+const teams = lazy(async () => (await import("./teams/teams.js")).teams);
 
 /** @type {Route[]} The first route that matches is used. The empty name is the default view. */
 const ROUTES = [

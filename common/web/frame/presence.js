@@ -1,6 +1,6 @@
 /* Tracks whether the node is reachable. During an outage, the last response stays on screen, marked as stale, and
  * requests are retried with exponential backoff. */
-import { home } from "../incidents/incident.js";
+import { home } from "./link_prefix.js";
 import { ApiError, timeDistance, callApi, element, when } from "../lib/page.js";
 
 /** @typedef {{name: string, url: string}} Place Another node. `url` is empty if only its name is known. */

@@ -1,5 +1,6 @@
 /* The view of a digest: the incidents that one message has paged for, and a button that acknowledges all of them. */
-import { home, outcome } from "./incident.js";
+import { home } from "../frame/link_prefix.js";
+import { outcome } from "./incident.js";
 import { incidentTable } from "./incident_table.js";
 import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element } from "../lib/page.js";

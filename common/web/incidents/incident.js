@@ -10,11 +10,12 @@ import { outageNotice } from "./outage_notice.js";
 import { callApi, count, element, link } from "../lib/page.js";
 import { limitedPager } from "../lib/paging_text.js";
 import { topAlerts } from "../status/sharing.js";
+import { home } from "../frame/link_prefix.js";
 import { edge } from "../tier.js";
 import { timeDistance, when } from "../lib/times.js";
 import { badge, heading, panel, person, refreshView, severityBadge, stateBadge } from "../lib/ui.js";
 
-export { forgetOutcome, outcome } from "./incident_actions.js";
+export { outcome } from "./incident_actions.js";
 
 /**
  * @typedef {{site: string, node: string, state: string, suppressed: string, starts_at: string, duplicate?: boolean, holds_open?: boolean,
@@ -37,12 +38,6 @@ export { forgetOutcome, outcome } from "./incident_actions.js";
  *   unreachable?: import("./outage_notice.js").Unreachable, cut_off?: string[], unreachable_node?: string,
  *   responders?: {whom: string, name: string, by: string, waits: boolean}[]}} Incident
  */
-
-/**
- * Prefix for links to other views. On an edge, page links open the interface under /act/, which needs no login, so
- * other links must leave that directory.
- */
-export const home = edge && location.pathname.endsWith("/act/") ? "../" : "";
 
 /** Explanations for incidents about tocsin itself, which have no alert to describe them. */
 const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({

@@ -75,9 +75,7 @@ export function showOutcome(result) {
   focusesOutcome = true;
 }
 
-export function forgetOutcome() {
-  lastOutcome = undefined;
-}
+addEventListener("leaveview", () => { lastOutcome = undefined; });
 
 /**
  * Forgets a success message once the state has changed, so that "Incident acknowledged." does not outlast the acknowledgement.

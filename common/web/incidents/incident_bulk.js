@@ -22,7 +22,7 @@ const selected = new Set();
 /** @type {Result | undefined} */
 let lastResult;
 
-addEventListener("hashchange", () => {
+addEventListener("leaveview", () => {
   selected.clear();
   lastResult = undefined;
 });

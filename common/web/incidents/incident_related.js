@@ -42,7 +42,7 @@ function responderText(r) {
 /** @type {Set<string>} The lists that show all their rows. */
 const expanded = new Set();
 
-addEventListener("hashchange", () => expanded.clear());
+addEventListener("leaveview", () => expanded.clear());
 
 /**
  * Incidents with a comment come first, because a comment may name the cause.

@@ -41,7 +41,7 @@ const expanded = new Set();
 let data;
 let selectsAllPages = false;
 
-addEventListener("hashchange", () => { selectsAllPages = false; });
+addEventListener("leaveview", () => { selectsAllPages = false; });
 
 /** @param {number} n */
 function number(n) {

@@ -31,6 +31,22 @@ def test_the_header_names_the_node_and_errors_replace_the_view(world, screen):
     wait_for("the error below the form", 30, lambda: screen.run("return document.querySelector('main form ~ .wrong')"))
 
 
+def test_a_view_needs_only_its_own_modules_and_recovers_if_they_failed_to_load(world, screen):
+    def is_requested(module):
+        return screen.run(f"return performance.getEntriesByType('resource').some(e => e.name.includes('/web/{module}'))")
+
+    screen.cdp("Network.enable")
+    try:
+        screen.cdp("Network.setBlockedURLs", urls=["*/web/status.js*"])
+        show(screen, f"{world.cluster.url('g1')}/#/status", "could not load the scripts of this view")
+        show(screen, f"{world.cluster.url('g1')}/#/silences", "Active and pending")
+        wait_for("the other views to load in the background", 60, lambda: is_requested("status.js"))
+    finally:
+        screen.cdp("Network.setBlockedURLs", urls=[])
+    screen.run("location.hash = '#/status'")
+    screen.until("This node")
+
+
 @long_only
 def test_a_phone_can_unfold_the_navigation(world, screen):
     hidden = "return [...document.querySelectorAll('nav a')].filter(a => a.getBoundingClientRect().right > innerWidth).length"
