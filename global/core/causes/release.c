@@ -2,11 +2,13 @@
 
 #include "common/base/vec.h"
 #include "common/core/escalation/facts/attachments.h"
+#include "common/core/escalation/lease_times.h"
 #include "global/core/causes/attach.h"
 #include "global/core/firings/ack_coverage.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/effects.h"
+#include "global/core/sites/episodes.h"
 
 /* ---- a responder takes the incident back ---- */
 
@@ -53,6 +55,33 @@ static void take_back(struct global *g, struct incident *i, const struct ack *sn
 
 /* ---- the cause is gone ---- */
 
+static void store_cause_gone(struct global *g, struct incident *i, int64_t wall_ms)
+{
+    i->outage.cause_gone_wall_ms = wall_ms;
+    i->row_hash = 0; /* The mirror does not change, so force a write of the row. */
+    incident_changed(g, i);
+}
+
+/* R13: the time counts across a restart. However, the cause may have returned while the node was
+ * down, so the node first waits for the edges and its peers, as it does for a system incident. */
+static void start_release_timer(struct global *g, struct incident *i)
+{
+    struct incident_outage *o = &i->outage;
+
+    if (o->cause_gone_wall_ms == 0)
+        store_cause_gone(g, i, node_now(g).wall_ms);
+    o->release_mono_ms =
+        max_i64(past_wall_to_mono(g, o->cause_gone_wall_ms) + ATTACHMENT_RELEASE_MS,
+                node_context(g)->started_mono_ms + DUTY_LEASE_MS);
+}
+
+static void stop_release_timer(struct global *g, struct incident *i)
+{
+    i->outage.release_mono_ms = 0;
+    if (i->outage.cause_gone_wall_ms != 0)
+        store_cause_gone(g, i, 0);
+}
+
 static void release(struct global *g, struct incident *i, const char *obstacle, struct out *out)
 {
     const struct ack *snooze = attachment_snooze(&i->facts);
@@ -69,14 +98,12 @@ static void release(struct global *g, struct incident *i, const char *obstacle, 
             ending |= ack_bit(&i->facts.shared.acks, a);
     }
     incident_expire_acks(g, i, ending, STR(ATTACHMENT_ACTOR), why.p, out);
-    i->outage.cause_gone_mono_ms = 0;
+    stop_release_timer(g, i);
 }
 
 int64_t attachment_release_mono(const struct incident *i)
 {
-    int64_t since_ms = i->outage.cause_gone_mono_ms;
-
-    return since_ms != 0 ? since_ms + ATTACHMENT_RELEASE_MS : TIME_NEVER;
+    return i->outage.release_mono_ms != 0 ? i->outage.release_mono_ms : TIME_NEVER;
 }
 
 static enum attachment_state follow_cause(struct global *g, struct incident *i, struct out *out)
@@ -87,11 +114,11 @@ static enum attachment_state follow_cause(struct global *g, struct incident *i, 
     int64_t now_ms = node_now(g).mono_ms;
 
     if (obstacle == NULL) {
-        i->outage.cause_gone_mono_ms = 0;
+        stop_release_timer(g, i);
         return STILL_ATTACHED;
     }
-    if (i->outage.cause_gone_mono_ms == 0)
-        i->outage.cause_gone_mono_ms = max_i64(now_ms, 1);
+    if (i->outage.release_mono_ms == 0)
+        start_release_timer(g, i);
     /* A resolved incident stays with its cause, and is released as soon as it reopens. */
     if (i->facts.resolved || now_ms < attachment_release_mono(i))
         return STILL_ATTACHED;
@@ -114,6 +141,6 @@ enum attachment_state attachment_review(struct global *g, struct incident *i, st
         take_back(g, i, snooze, answer, out);
     else if (snooze != NULL)
         return follow_cause(g, i, out);
-    i->outage.cause_gone_mono_ms = 0;
+    stop_release_timer(g, i);
     return NOT_ATTACHED;
 }

@@ -86,9 +86,11 @@ struct incident_inhibition {
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 
-/* The timers for an attachment and for updates. They are neither stored nor replicated. */
+/* The timers for an attachment and for updates. They are not replicated. */
 struct incident_outage {
-    int64_t cause_gone_mono_ms;  /* Since when the cause has not qualified as a cause, or 0. */
+    /* Since when the cause has not qualified as a cause, or 0. Only this member is stored. */
+    int64_t cause_gone_wall_ms;
+    int64_t release_mono_ms;     /* When the attachment is released if that continues, or 0. */
     int64_t update_wall_ms;      /* The time of the newest update that is known to be sent. */
     int64_t next_update_mono_ms; /* The next update waits until this time. */
     bool has_waiting_update;

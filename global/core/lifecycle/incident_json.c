@@ -34,6 +34,7 @@ static const struct json_field row_only_fields[] = {
     FIELD("flapping", flapping, .optional = true),
     FIELD("group_wait_from_ms", group_wait.began_wall_ms, .optional = true),
     FIELD("paused_at_ms", paused_wall_ms, .optional = true),
+    FIELD("cause_gone_at_ms", outage.cause_gone_wall_ms, .optional = true),
     FIELD("suppressed_moved", standings.moved, .optional = true),
     FIELD("rule", rule_name),
     FIELD("title", title),

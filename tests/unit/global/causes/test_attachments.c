@@ -235,6 +235,60 @@ static void an_attachment_outlasts_many_notes_and_a_restart(void **state UNUSED)
     world_clear(&w);
 }
 
+static void restarts_do_not_postpone_a_release(void **state UNUSED)
+{
+    for (int is_silenced = 0; is_silenced <= 1; is_silenced++) {
+        struct world w;
+
+        start_attached(&w);
+        if (is_silenced)
+            hosts[SWITCH].suppressed = "silence:1";
+        else
+            hosts[SWITCH].state = "resolved";
+        send_host(&w, SWITCH);
+        for (int n = 0; n < 2; n++) {
+            run(&w, 100);
+            world_restart(&w);
+        }
+        assert_shop_pages_after(&w, 100);
+        world_clear(&w);
+    }
+}
+
+static void an_overdue_release_follows_soon_after_a_restart(void **state UNUSED)
+{
+    struct world w;
+
+    start_attached(&w);
+    resolve(&w, SWITCH);
+    run(&w, 100);
+    w.now.wall_ms += 10 * MS_PER_MIN;
+    world_restart(&w);
+    assert_shop_pages_after(&w, 30);
+    world_clear(&w);
+}
+
+static void a_restarted_node_first_learns_that_the_cause_has_returned(void **state UNUSED)
+{
+    struct world w;
+
+    start_attached(&w);
+    hosts[SWITCH].suppressed = "silence:1";
+    send_host(&w, SWITCH);
+    run(&w, 100);
+    w.now.wall_ms += 10 * MS_PER_MIN;
+    world_restart(&w);
+    run(&w, 20);
+    hosts[SWITCH].suppressed = NULL;
+    send_host(&w, SWITCH);
+    run(&w, 100);
+    world_restart(&w);
+    resolve(&w, SWITCH);
+    assert_int_equal(sent(&w, "//web/", PAGE), 1);
+    assert_shop_pages_after(&w, 300);
+    world_clear(&w);
+}
+
 static void a_release_pages_the_person_who_is_on_call_then(void **state UNUSED)
 {
     struct world w;
@@ -351,6 +405,9 @@ int main(void)
         cmocka_unit_test(a_release_keeps_a_later_answer_for_other_alerts),
         cmocka_unit_test(unacknowledging_ends_the_attachment),
         cmocka_unit_test(an_attachment_outlasts_many_notes_and_a_restart),
+        cmocka_unit_test(restarts_do_not_postpone_a_release),
+        cmocka_unit_test(an_overdue_release_follows_soon_after_a_restart),
+        cmocka_unit_test(a_restarted_node_first_learns_that_the_cause_has_returned),
         cmocka_unit_test(a_release_pages_the_person_who_is_on_call_then),
         cmocka_unit_test(snoozed_and_requested_incidents_are_skipped_and_named),
         cmocka_unit_test(impossible_requests_get_a_clear_error),
