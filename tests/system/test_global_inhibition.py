@@ -57,6 +57,10 @@ def test_an_incident_inhibits_alerts_at_all_sites_until_it_resolves(tmp_path):
         states = {(row.split()[0], name, "suppressed" in row) for row in ctl("sites", "alerts").splitlines()
                   for name in ("BackboneDown", "UpstreamUnreachable") if name in row}
         assert states == {("fra1", "BackboneDown", False), ("fra1", "UpstreamUnreachable", True), ("ams1", "UpstreamUnreachable", True)}
+        lists = [cluster.ask("g1", f"/api/tocsin/v1/alerts?{query}")[1] for query in ("", "active=false", "inhibited=false")]
+        assert [(found["alerts"], found["active"]) for found in lists] == [(3, 1), (2, 0), (1, 1)]
+        sites = cluster.ask("g1", "/api/v1/sites?local=true")[1]["sites"]
+        assert {s["site"]: (s["alerts"]["critical"], s["alerts"]["suppressed"]) for s in sites} == {"fra1": (1, 1), "ams1": (0, 1)}
 
         row = next(line.split() for line in ctl("incidents", "list").splitlines() if line.startswith(target["id"]))
         assert (row[1], row[-1]) == ("inhibited", source)

@@ -72,9 +72,10 @@ static bool matches_query(const struct global *g, const struct walk *w,
     struct str cause = report_edge_cause(report);
 
     return report->holds_open && (!q->one || report->fp == q->fp) &&
-           (f->active || report_suppressed(report)) &&
+           (f->active || !report_is_pageable(report)) &&
            (f->silenced || !(report->silenced || str_starts(cause, STR("silence:")))) &&
-           (f->inhibited || !str_starts(cause, STR("inhibited:"))) &&
+           (f->inhibited ||
+            !(report_is_inhibited(report) || str_starts(cause, STR("inhibited:")))) &&
            (f->muted || !str_starts(cause, STR("muted:"))) &&
            api_filter_labels(&f->labels, report->s.labels) &&
            local_walk_selects(&w->local, q, team_of(g, report), report->s.labels) &&
@@ -98,7 +99,7 @@ static void count_report(struct overview_tally *t, const struct overview_query *
                                  .severity =
                                      overview_rank(labels_get(report->s.labels, STR("severity"))),
                                  .starts_wall_ms = report->s.starts_wall_ms,
-                                 .active = !report_suppressed(report),
+                                 .active = report_is_pageable(report),
                                  .word = instance_of,
                                  .of = report};
 

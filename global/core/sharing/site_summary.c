@@ -24,7 +24,7 @@ static void count_forwarded(struct counts *c, const struct stream *s)
     TAILQ_FOREACH (report, &s->reports, stream_link) {
         if (!report->holds_open || report_is_duplicate(report, NULL))
             continue;
-        if (report_suppressed(report))
+        if (!report_is_pageable(report))
             c->suppressed++;
         else
             c->active[overview_rank(labels_get(report->s.labels, STR("severity")))]++;
