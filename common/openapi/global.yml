@@ -2216,6 +2216,7 @@ components:
             silences: *integer
             omitted_alerts: {type: integer, description: The number of alerts that are counted but not listed.}
             omitted_silences: *integer
+            silences_off: {type: boolean, description: True if an edge of the site shares its alerts but not its silences.}
         roster:
           type: array
           description: The people who are now on the roster of an unreachable site.

@@ -134,6 +134,8 @@ static void warn_about_site(struct json_object *site, const char *kind)
     if (!str_eq_c(text, "current"))
         cli_warn("local %s of " STR_FMT ": " STR_FMT "%s", kind, STR_ARG(name), STR_ARG(text),
                  str_eq_c(text, "no data") ? "; another global node may have them" : "");
+    if (strcmp(kind, "silences") == 0 && am_flag_of(local, "silences_off", false))
+        cli_warn("local silences of " STR_FMT ": not shared", STR_ARG(name));
     if (number_of(local, arena_fmt(cli_arena(), "omitted_%s", kind).p) > 0)
         cli_warn("local %s of " STR_FMT ": too many to list or search; query one of its edges",
                  kind, STR_ARG(name));

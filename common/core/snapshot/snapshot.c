@@ -134,7 +134,8 @@ int snapshot_part_decode(struct str text, struct arena *a, struct snapshot_part 
         JSON_GET(o, err, INTO("v", &version), INTO("stream", &p.stream), INTO("url", &p.url),
                  INTO_HEX("series", &p.series), INTO("first", &p.first),
                  INTO("complete", &p.complete), INTO("settled", &p.settled),
-                 INTO_ARRAY("records", &records), INTO_ARRAY("removed", &removed)) < 0)
+                 INTO("silences_off", &p.silences_off), INTO_ARRAY("records", &records),
+                 INTO_ARRAY("removed", &removed)) < 0)
         return -EINVAL;
     if (version != 1 || p.series == 0)
         return err_set(err, -EINVAL, "a part needs \"v\":1 and a series");

@@ -54,6 +54,7 @@ struct snapshot_part {
     bool first;      /* This part begins the series. */
     bool complete;   /* After this part, the node has the whole snapshot. */
     bool settled;
+    bool silences_off; /* The edge does not share its silences. */
     struct snapshot_record *records;
     size_t records_n;
     uint64_t *removed;

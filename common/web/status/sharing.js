@@ -6,7 +6,8 @@ import { timeDistance } from "../lib/times.js";
 import { badge, banner, select } from "../lib/ui.js";
 
 /**
- * @typedef {{state: string, age_ms: number, alerts: number, silences: number, omitted_alerts: number, omitted_silences: number}} Sharing
+ * @typedef {{state: string, age_ms: number, alerts: number, silences: number, omitted_alerts: number, omitted_silences: number,
+ *   silences_off: boolean}} Sharing
  * @typedef {import("./sites.js").Site} Site
  */
 
@@ -64,7 +65,9 @@ export function sharingNotice(sites, kind) {
   const sentence = (label, some) => some.length ? [` ${label}: `, ...some.slice(0, MAX_NAMED).flatMap((s, n) => [n ? ", " : "",
     element("a", { href: `#/sites/${s.site}` }, s.site), s.local?.state === "stale" ? ` (${elapsed(s.local.age_ms)} old)` : ""]),
   some.length > MAX_NAMED ? ` and ${some.length - MAX_NAMED} more.` : "."] : [];
-  const parts = [...Object.entries(PROBLEMS).flatMap(([state, label]) => sentence(label, sites.filter(s => s.local?.state === state))),
+  /** @type {(s: Site, state: string) => boolean} */
+  const has = ({ local }, state) => local?.state === state || state === "off" && kind === "silences" && !!local?.silences_off;
+  const parts = [...Object.entries(PROBLEMS).flatMap(([state, label]) => sentence(label, sites.filter(s => has(s, state)))),
     ...sentence("Too many to list or search", sites.filter(s => s.local?.[`omitted_${kind}`]))];
   const isSerious = sites.some(s => !["current", "partial", "off"].includes(s.local?.state || "off")), intro = `Some local ${kind} may be missing.`;
   return element("div", { id: "sharing" }, !parts.length ? "" : isSerious ? banner("warning", intro, ...parts) : element("p", { class: "soft" }, intro, ...parts));

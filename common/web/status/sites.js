@@ -169,7 +169,7 @@ function alertCounts({ site, alerts = {}, local }) {
  */
 function silenceCounts({ site, local }, silences) {
   const own = `site="${site}"`, global = silences.filter(m => m.state !== "expired" && m.matchers.includes(own) && matchers.split(m.matchers).includes(own)).length;
-  const text = [local?.silences && `${local.silences} local`, global && `${global} global`].filter(part => part).join(", ");
+  const text = [local?.silences ? `${local.silences} local` : local?.silences_off && "Local not shared", global && `${global} global`].filter(part => part).join(", ");
   return text && element("a", { href: `#/silences?site=${site}` }, text);
 }
 

@@ -134,6 +134,7 @@ static struct str next_part(struct edge_sharing *s, const struct edge *e, struct
         n->series = hash_mix(str_hash(str_from(edge_start_info(e)->boot)), ++s->series_n) | 1;
     JSON_PUT(w, KV("v", 1), KV("stream", spool_stream(uplink_spool(edge_uplink(e)))),
              KV_HEX("series", n->series), kv_bool("settled", s->snapshot.settled));
+    json_put_flag(w, "silences_off", !edge_config(e)->federation->share.silences);
     if (first)
         JSON_PUT(w, kv_bool("first", true), KV("url", edge_options(e)->external_url));
     part = part_write_changes(

@@ -155,6 +155,7 @@ static void accept_part(struct global *g, const struct engine_request *r, const 
     snapshot->complete = p->complete;
     snapshot->was_complete |= p->complete;
     snapshot->settled = p->settled;
+    snapshot->silences_off = p->silences_off;
     if (p->complete && p->settled)
         remove_superseded(g, s);
     out_reply_json(out, r->id, 200, STR("{\"v\":1}"));

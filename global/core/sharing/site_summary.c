@@ -97,6 +97,17 @@ static void put_roster(struct json_writer *w, const struct global *g, struct str
     json_close_array(w);
 }
 
+static bool withholds_silences(const struct site *site)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (s->snapshot != NULL && s->snapshot->silences_off)
+            return true;
+    }
+    return false;
+}
+
 void site_summary_put(struct json_writer *w, const struct global *g, const struct site *site,
                       bool with_alerts)
 {
@@ -112,7 +123,8 @@ void site_summary_put(struct json_writer *w, const struct global *g, const struc
     json_key(w, "local");
     JSON_OBJECT(w, KV("state", sharing_state_name(status.state)), KV("age_ms", status.age_ms),
                 KV("alerts", c.alerts), KV("silences", c.silences),
-                KV("omitted_alerts", c.omitted_alerts), KV("omitted_silences", c.omitted_silences));
+                KV("omitted_alerts", c.omitted_alerts), KV("omitted_silences", c.omitted_silences),
+                kv_bool("silences_off", withholds_silences(site)));
     if (!site_contact_has_any_edge(g, site))
         put_roster(w, g, str_from(site->name), a);
 }

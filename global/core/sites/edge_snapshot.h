@@ -22,9 +22,9 @@ struct edge_snapshot {
     char *url;       /* The edge's web interface, or NULL. */
     uint64_t series; /* 0 if the node has no data from the edge. */
     int64_t received_mono_ms;
-    bool complete, settled; /* From the latest part. */
-    bool was_complete;      /* Some part since the last edge_snapshot_discard was complete. */
-    bool over_limit;        /* The data was discarded because of a limit. */
+    bool complete, settled, silences_off; /* From the latest part. */
+    bool was_complete; /* Some part since the last edge_snapshot_discard was complete. */
+    bool over_limit;   /* The data was discarded because of a limit. */
 };
 
 /* `record` points into `labels` and into the entry. */

@@ -17,7 +17,7 @@ window.fetch = async (url, options) => {
   const list = await response.json(), model = list.sites.find(s => s.reachable);
   for (let n = 4; n <= 60; n++) list.sites.push({ ...model, site: `dc${n}`, alerts: { warning: n % 7 },
     streams: [...model.streams, { ...model.streams[0], node: "e2", sharing: "off" }],
-    local: { ...model.local, silences: n % 3, state: n === 7 ? "off" : "current", age_ms: n === 7 ? -1 : 3000 } });
+    local: { ...model.local, silences: n % 3, silences_off: false, state: n === 7 ? "off" : "current", age_ms: n === 7 ? -1 : 3000 } });
   return Response.json(list);
 };"""
 
@@ -121,6 +121,17 @@ def test_a_site_grant_allows_silencing_from_an_incident(c, screen):
     screen.until("This silence affects 1 alert")
     assert "other sites still page" in show(c, screen, f"silences/new?incident={incident}", "Applies only to team database")
     assert 'site="fra1"' in values(screen, "#matchers", "value")[0]
+
+
+def test_a_site_that_keeps_its_silences_says_so(c, screen):
+    c.write("ams1-e1.yml", c.federation_yml("ams1", "e1").replace("{enabled: true}", "{enabled: true, silences: false}"))
+    assert request(c.url("ams1/e1") + "/-/reload", method="POST")[0] == 200
+    wait_for("the setting", PATIENCE_S, lambda: c.site("ams1")["local"]["silences_off"], every=1)
+    show(c, screen, "sites/ams1", "Local not shared")
+    show(c, screen, "silences", "Not shared: ams1")
+    assert "Not shared" not in show(c, screen, "alerts", "DiskSlow")
+    assert "local silences of ams1: not shared" in c.tocsinctl("sites", "silences").stderr
+    assert "not shared" not in c.tocsinctl("sites", "alerts").stderr
 
 
 def test_sixty_sites_are_a_table(c, screen):

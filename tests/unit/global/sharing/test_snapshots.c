@@ -298,9 +298,11 @@ static void the_settings_limit_what_leaves_the_site(void **state UNUSED)
         VEC_EACH (&edges[i].d.sends, const struct driver_send, s)
             assert_lacks(s->body.p, "Secret");
     }
+    assert_contains(SITES(), "\"silences_off\":false");
     edge_reconfigure(&edges[0].d, AM, FEDERATION "share: {enabled: true, silences: false}");
     run(30);
     assert_lacks(SILENCES(""), "Fan");
+    assert_contains(SITES(), "\"silences_off\":true");
     edge_reconfigure(&edges[0].d, AM, FEDERATION);
     run(30);
     assert_contains(ALERTS(""), TOTAL(0));
