@@ -30,9 +30,12 @@ let isFirstView = true;
  * @returns {(...args: Args) => Promise<Node[]>}
  */
 function lazy(load) {
-  loaders.push(load);
+  /** @type {((...args: Args) => Promise<Node[]>) | undefined} */
+  let render;
+  loaders.push(async () => { render = await load(); });
   return async (...args) => {
-    const render = await load().catch(async () => {
+    // A loaded view starts synchronously, so that it can react to the navigation before the browser draws the next frame.
+    render ??= await load().catch(async () => {
       await check(); // An unreachable node is reported as an outage.
       if (!isFirstView) location.reload(); // Browsers do not retry a failed import until the document is reloaded.
       throw new Error("The browser could not load the scripts of this view.");
