@@ -167,15 +167,15 @@ void timeline_read_mirrored(const struct json_view *o, struct incident *remote)
     }
 }
 
-/* Returns whether the timeline already has the entry. It compares order_ms, the type and the node,
- * because a node does not record two such entries in the same millisecond. */
+/* Returns whether the timeline already has the entry. A node's own entries differ in order_ms, but
+ * the pages of an edge can share a millisecond, so the ID is compared too. */
 static bool has_entry(const struct timeline *t, const struct gathered_entry *e)
 {
     VEC_EACH (t, const struct timeline_entry, own) {
         struct timeline_event event = timeline_read_entry(own);
 
         if (own->order_ms == e->order_ms && str_eq(event.what, e->event.what) &&
-            str_eq(event.node, e->event.node))
+            str_eq(event.node, e->event.node) && str_eq(event.id, e->event.id))
             return true;
     }
     return false;

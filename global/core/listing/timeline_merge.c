@@ -20,7 +20,9 @@ static int by_order(const void *a, const void *b)
         c = str_cmp(x->node, y->node);
     if (c == 0)
         c = str_cmp(x->event.what, y->event.what);
-    return c != 0 ? c : str_cmp(x->event.text, y->event.text);
+    if (c == 0)
+        c = str_cmp(x->event.text, y->event.text);
+    return c != 0 ? c : str_cmp(x->event.id, y->event.id);
 }
 
 /* ---- Removing duplicate entries ---- */
@@ -77,7 +79,7 @@ static void drop_duplicate_copies(const struct gathered_entries *all)
         struct gathered_entry *a = &all->v[n - 1], *b = &all->v[n];
 
         if (a->order_ms == b->order_ms && str_eq(a->node, b->node) &&
-            str_eq(a->event.what, b->event.what))
+            str_eq(a->event.what, b->event.what) && str_eq(a->event.id, b->event.id))
             drop(a);
     }
 }

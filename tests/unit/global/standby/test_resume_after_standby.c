@@ -426,6 +426,27 @@ static void standby_pages_are_added_to_the_timeline_once(void **state)
     world_clear(&w);
 }
 
+/* An edge can page all recipients of a step in the same millisecond. */
+static void simultaneous_standby_pages_are_all_shown(void **state UNUSED)
+{
+    struct world w;
+    uint64_t shown;
+
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    assert_int_equal(
+        post_standby_record(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
+        200);
+    assert_int_equal(
+        post_standby_record(&w, fra_e1, "fra1", 60000, PAGED PAGE("fedcba9876543210", OTHER_ID)),
+        200);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    shown = web(&w, "GET", "/api/v1/incidents/" OTHER_ID, "", "");
+    assert_answer(&w, shown, 200, "\"id\":\"0123456789abcdef\"");
+    assert_answer(&w, shown, 200, "\"id\":\"fedcba9876543210\"");
+    world_clear(&w);
+}
+
 /* The alert fired and resolved while the site was partitioned. */
 static void an_incident_resolved_on_standby_is_recorded(void **state)
 {
@@ -900,6 +921,7 @@ int main(void)
         cmocka_unit_test(an_ack_applies_after_the_nodes_clock_was_set_back),
         cmocka_unit_test(a_note_is_added_to_the_timeline_once),
         cmocka_unit_test(standby_pages_are_added_to_the_timeline_once),
+        cmocka_unit_test(simultaneous_standby_pages_are_all_shown),
         cmocka_unit_test(an_incident_resolved_on_standby_is_recorded),
         cmocka_unit_test(notes_and_acks_of_a_resolved_incident_are_recorded),
         cmocka_unit_test(a_generation_paged_on_standby_is_not_reused),
