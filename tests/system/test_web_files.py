@@ -33,3 +33,12 @@ def test_the_files_are_small_and_name_no_host(tmp_path: Path) -> None:
         assert sum(len(gzip.compress(body)) for body in found.values()) < MOST
     finally:
         assert edge.end() == 0
+
+
+def test_the_index_preloads_the_modules_that_every_view_needs() -> None:
+    sources, needed, unread = {path.name: path for path in WEB.rglob("*.js")}, set[str](), ["app.js"]
+    while unread:
+        imported = set(re.findall(r'\bfrom "[./\w]*/(\w+\.js)";', sources[unread.pop()].read_text()))
+        unread += imported - needed
+        needed |= imported
+    assert set(re.findall(r'rel="modulepreload" href="web/(.*?)"', (WEB / "index.html").read_text())) == needed
