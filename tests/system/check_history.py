@@ -25,7 +25,7 @@ import json
 import sys
 
 ACK_GRACE_S = 3.0      # a page that was on its way when the ack was answered
-APART_S = 0.5          # two sites' words of one alert, and the pages for it
+APART_S = 0.5          # a node cannot know of a page that another node sent this recently
 IN_FLIGHT_S = 10.0     # a page accepted so long before a kill may be unknown to the node that sent it
 OF_ITSELF = "Tocsin"   # alerts that the hierarchy raises about itself
 
@@ -162,11 +162,17 @@ def explains(h, first, second):
             any(c["began"] <= second and c["ended"] >= first - 1 for c in h.cuts))
 
 
-def fired_apart(h, title, at):
-    """Two sites told of it in the same moment, and each may have another node that pages for it. Neither node can know of the
-    other's page, nor that there may be one."""
-    sites = {p["edge"].split("/")[0] for p in h.posts if at - APART_S <= p["began"] <= at and [title, "firing"] in p["changes"]}
-    return len(sites) > 1
+def node_of(page):
+    return page["body"]["externalURL"]
+
+
+def crossed(h, first, second):
+    """Returns whether two nodes paged for two sites at the same moment, which is the exception sender_unaware. After a failure, each
+    site can have its own paging node, and both nodes end the incident's group_wait together."""
+    sites = {p["edge"].split("/")[0] for p in h.posts if p["began"] <= second["at"] and [title_of(second), "firing"] in p["changes"]}
+    failures = [k["at"] for k in h.kills] + [c["began"] for c in h.cuts]
+    return (second["at"] - first["at"] <= APART_S and node_of(first) != node_of(second) and len(sites) > 1 and
+            any(at <= second["at"] for at in failures))
 
 
 def repeat_faults(h):
@@ -174,14 +180,14 @@ def repeat_faults(h):
     faults, seen = [], collections.defaultdict(list)
     for p in h.pages:
         before = seen[tuple_of(p)]
-        if before and not (p["at"] - before[-1] <= APART_S and fired_apart(h, title_of(p), p["at"])):
+        if before and not crossed(h, before[-1], p):
             cause = p["body"]["tocsin"]["possible_duplicate"]
+            pair = f"{title_of(p)} {tuple_of(p)}, {p['at'] - before[-1]['at']:.1f} s apart, from {node_of(before[-1])} and {node_of(p)}"
             if not cause:
-                faults.append(f"repeated without a mark: {title_of(p)} {tuple_of(p)}")
-            elif not explains(h, before[-1], p["at"]):
-                faults.append(f"repeated ({cause}) though no node was killed or cut off: {title_of(p)} {tuple_of(p)}, "
-                              f"{p['at'] - before[-1]:.1f} s apart")
-        before.append(p["at"])
+                faults.append(f"repeated without a mark: {pair}")
+            elif not explains(h, before[-1]["at"], p["at"]):
+                faults.append(f"repeated ({cause}) though no node was killed or cut off: {pair}")
+        before.append(p)
     repeated = sum(len(v) - 1 for v in seen.values())
     return faults, repeated
 

@@ -29,6 +29,7 @@ SLOW_ANSWER_S = 0.05
 # restart, which takes what the machine needs for it; kills in a row add up.
 LATENCY_S, RESTARTS = 25.0, 5
 QUIET_S = 90
+EXPLAINED_MAX = 2  # faults for which the events are printed
 
 # Alerts fire again at random. With this rule, only a loss of data can end an acknowledgement.
 LASTING_ACKS = "rules: [{name: all, ack_covers: incident}]\n"
@@ -324,7 +325,24 @@ class KillRun:
                                             check_history.load(self.cluster.path("pages.jsonl")),
                                             self.latency + RESTARTS * self.longest_start)
         print(", ".join(f"{v} {k}" for k, v in facts.items()) + f", {self.longest_start:.1f} s for a start at most", flush=True)
+        for fault in faults[:EXPLAINED_MAX]:
+            print(fault, *self.events_behind(fault), sep="\n  ", flush=True)
         return faults, facts
+
+    def events_behind(self, fault):
+        """Returns the kills, the changes of paging duty, and the posts, pages and log lines that concern the fault's alert."""
+        names = re.findall(r"\b(?:Alert\d+|[0-9a-f]{24})\b", fault)
+        h = check_history.History(*(check_history.load(self.cluster.path(name)) for name in ("history.jsonl", "pages.jsonl")))
+        events = [(k["at"], f"kill {k['name']}") for k in h.kills]
+        events += [(p["began"], f"post at {p['edge']}: {state}") for p in h.posts for name, state in p["changes"]
+                   if name in names and p["status"] == 200]
+        events += [(p["at"], f"page from {check_history.node_of(p)}: {p['body']['tocsin']}") for p in h.pages
+                   if p["body"]["tocsin"]["incident"] in names]
+        for node in GLOBALS:
+            with open(self.cluster.path(f"{node}.log"), encoding="utf-8", errors="replace") as f:
+                events += [(check_history.seconds(line[3:27]), f"{node}: {line[28:].strip()}") for line in f
+                           if line.startswith("ts=") and any(word in line for word in ("component=duty", *names))]
+        return [f"{rfc3339(at)} {text}" for at, text in sorted(events)]
 
     def log_faults(self):
         found = []

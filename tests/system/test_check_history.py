@@ -17,9 +17,9 @@ def post(at, *changes, status=200, edge="fra1/e1"):
     return {"kind": "post", "began": T + at, "ended": T + at + 0.01, "edge": edge, "changes": [list(c) for c in changes], "status": status}
 
 
-def page(at, incident, title, step=0, cause=""):
+def page(at, incident, title, step=0, cause="", node="g1"):
     return {"at": T + at, "path": "/pager", "status": 200,
-            "body": {"groupLabels": {"alertname": title},
+            "body": {"groupLabels": {"alertname": title}, "externalURL": node,
                      "tocsin": {"incident": incident, "generation": 1, "phase": 0, "round": 0, "step": step, "target": "pager",
                                 "reason": "step", "possible_duplicate": cause}}}
 
@@ -157,13 +157,14 @@ def test_a_cut_explains_a_marked_repeat():
     assert faults(rows, pages) == []
 
 
-@pytest.mark.parametrize("edges, apart, sound_so", [
-    (["fra1/e1", "ams1/e1"], 0.1, True), (["fra1/e1", "ams1/e1"], 0.7, False), (["fra1/e1", "fra1/e2"], 0.1, False)])
-def test_two_nodes_page_what_two_sites_tell_at_once(edges, apart, sound_so):
+@pytest.mark.parametrize("edge, apart, node, killed, sound_so", [
+    ("ams1/e1", 0.1, "g2", True, True), ("ams1/e1", 0.7, "g2", True, False), ("fra1/e2", 0.1, "g2", True, False),
+    ("ams1/e1", 0.1, "g1", True, False), ("ams1/e1", 0.1, "g2", False, False)])
+def test_two_nodes_page_for_two_sites_at_the_end_of_group_wait(edge, apart, node, killed, sound_so):
     rows, pages = sound()
-    rows[:0] = [post(29.9, ("A", "firing"), edge=e) for e in edges]
-    pages += [page(30, "ia", "A", step=7), page(30 + apart, "ia", "A", step=7)]
-    assert any("repeated" in f for f in faults(rows, pages)) != sound_so
+    rows = [post(28, ("A", "firing"), edge=e) for e in ("fra1/e1", edge)] + [r for r in rows if killed or r["kind"] != "kill"]
+    pages += [page(30, "ia", "A", step=7), page(30 + apart, "ia", "A", step=7, node=node)]
+    assert any("repeated without a mark: A" in f for f in faults(rows, pages)) != sound_so
 
 
 def test_what_a_node_that_was_cut_off_has_opened_late_is_no_loss():
