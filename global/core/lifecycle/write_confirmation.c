@@ -424,9 +424,10 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 
 /* ---- requests that wait for the acknowledgements of a digest to be confirmed ---- */
 
-/* Each request for a confirmation is a packet, and a larger burst can overflow the socket buffer of
- * the paging node. */
-#define ACKS_CHECKED_AHEAD 64
+/* Each request for a confirmation needs a connection, which may still be closing when the next
+ * requests arrive. A node rejects connections above TRANSPORT_SOURCE_MAX, and the retry takes a
+ * second, so stay well below that limit. */
+#define ACKS_CHECKED_AHEAD 32
 
 struct acks_write {
     struct pending_write write; /* Must be the first member. */
