@@ -1,5 +1,6 @@
 #include "common/io/tls/tls_federation_client.h"
 
+#include "common/base/hash.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/file_stamp.h"
 #include "common/io/sys/files.h"
@@ -27,6 +28,7 @@ struct credentials {
     X509_STORE *store; /* Contains the CAs and CRLs. */
     struct identity identity;
     int64_t cert_ends_wall_ms, ca_ends_wall_ms, crl_ends_wall_ms;
+    uint64_t content_hash; /* Covers the bytes of all files. */
 };
 
 enum { FILE_CERT, FILE_KEY, FILE_CA, FILE_CRL, FILES };
@@ -136,20 +138,40 @@ static int load_crl(struct credentials *m, BIO *bio, const char *file, struct er
     return 0;
 }
 
+/* Returns a copy of the file's content, or NULL if memory is short, and adds it to the hash. */
+static BIO *read_content(BIO *file, uint64_t *hash)
+{
+    BIO *copy = BIO_new(BIO_s_secmem());
+    char chunk[4096];
+    int n;
+
+    while (copy != NULL && (n = BIO_read(file, chunk, sizeof(chunk))) > 0) {
+        *hash = xxh64(chunk, (size_t)n, *hash);
+        if (BIO_write(copy, chunk, n) != n) {
+            BIO_free(copy);
+            copy = NULL;
+        }
+    }
+    OPENSSL_cleanse(chunk, sizeof(chunk));
+    return copy;
+}
+
 static int load_file(struct credentials *m, size_t i, const char *file, struct err *err)
 {
     static int (*const loaders[FILES])(struct credentials *, BIO *, const char *,
                                        struct err *) = {load_cert, load_key, load_ca, load_crl};
     static const char *const names[FILES] = {"certificate", "key", "CA", "CRL"};
-    BIO *bio = BIO_new_file(file, "r");
+    BIO *bio = BIO_new_file(file, "r"), *content;
     int rc = errno;
 
     if (bio == NULL) {
         ERR_clear_error();
         return err_set(err, rc != 0 ? -rc : -EIO, "%s %s: %s", names[i], file, strerror(rc));
     }
-    rc = loaders[i](m, bio, file, err);
+    content = read_content(bio, &m->content_hash);
     BIO_free(bio);
+    rc = content != NULL ? loaders[i](m, content, file, err) : openssl_failed(err, names[i], file);
+    BIO_free(content);
     return rc;
 }
 
@@ -202,9 +224,9 @@ static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
     reload_status_record_success(&t->load);
     t->result_changed = true;
     t->retry_mono_ms = TIME_NEVER;
+    t->generation += m->content_hash != t->active->content_hash;
     credentials_free(t->active);
     t->active = m;
-    t->generation++;
     t->reloads++;
     return 0;
 }

@@ -6,10 +6,10 @@
  * its certificate must not be revoked, and its single URI SAN must equal the name that the request
  * expects. Host names are not verified, because the SAN is the identity.
  *
- * The files are checked every TLS_CLIENT_POLL_MS and on tls_client_reload. A successful reload
- * increments the generation, and new connections use the new credentials. Old connections are
- * closed as soon as they are idle. A failed reload is reported, and the old credentials stay
- * active. */
+ * The files are checked every TLS_CLIENT_POLL_MS and on tls_client_reload. If their content has
+ * changed, the generation increases, and new connections use the new credentials. Old connections
+ * are then closed as soon as they are idle. A failed reload is reported, and the old credentials
+ * stay active. */
 #pragma once
 
 #include "common/base/err.h"
@@ -41,7 +41,7 @@ struct tls_client_files {
 };
 
 struct tls_client_info {       /* Times are wall clock times, or TIME_NEVER if not applicable. */
-    uint64_t generation;       /* Starts at 1 and increases with each successful reload. */
+    uint64_t generation;       /* Starts at 1 and increases when the credentials change. */
     int64_t cert_ends_wall_ms; /* Expiry (notAfter) of the client certificate. */
     int64_t ca_ends_wall_ms;   /* Earliest expiry in ca_file. */
     int64_t crl_ends_wall_ms;  /* Earliest nextUpdate in crl_file. */

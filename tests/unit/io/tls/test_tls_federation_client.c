@@ -368,6 +368,17 @@ static void reload_forces_new_connections(void **state)
     assert_int_equal(raw_server_connections(f->server), 2);
 }
 
+static void reload_of_unchanged_files_keeps_the_connections(void **state)
+{
+    struct fixture *f = *state;
+    struct err err;
+
+    assert_accepted(f, G1);
+    assert_int_equal(tls_client_reload(f->tls, &err), 0);
+    assert_accepted(f, G1);
+    assert_int_equal(raw_server_connections(f->server), 1);
+}
+
 static void write_file(struct fixture *f, const char *name, struct str content)
 {
     char *path = temp_dir_file(f->dir, name);
@@ -494,6 +505,7 @@ int main(void)
         TEST(expired_crl_is_accepted_for_one_week),
         TEST(tls_1_2_server_is_rejected),
         TEST(reload_forces_new_connections),
+        TEST(reload_of_unchanged_files_keeps_the_connections),
         TEST(failed_reload_keeps_the_previous_certificates),
         TEST(key_that_does_not_match_the_certificate_is_rejected),
         TEST(poll_reloads_once_per_file_change),
