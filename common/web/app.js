@@ -5,7 +5,6 @@ import { frame, highlightNav } from "./frame/frame.js";
 import { parseFragment } from "./frame/links.js";
 import * as login from "./frame/login.js";
 import { isLoginAddress, loginMethods, loginView, requestedAddress } from "./frame/login_view.js";
-import { loadNames } from "./lib/names.js";
 import { resetNode, showClockSkew, showNode, showStale } from "./frame/notices.js";
 import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, usesPasswordPrompt } from "./lib/page.js";
 import { home } from "./frame/link_prefix.js";
@@ -200,7 +199,6 @@ async function leaveLoginAddress() {
  */
 async function view(address) {
   if (isLoginAddress(address)) return leaveLoginAddress();
-  if (!edge && !linkKey() && !home) await loadNames();
   const parsed = parseFragment(address);
   return findRoute(parsed).render(parsed, { run: runAction });
 }

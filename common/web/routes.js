@@ -1,7 +1,8 @@
 /* The table of views. It maps the first part of the URL fragment to the function that renders the view. */
 import { home } from "./frame/link_prefix.js";
 import { check } from "./frame/presence.js";
-import { element } from "./lib/page.js";
+import { loadNames } from "./lib/names.js";
+import { element, linkKey } from "./lib/page.js";
 import { edge } from "./tier.js";
 import { emptyState, heading } from "./lib/ui.js";
 
@@ -23,8 +24,16 @@ import { emptyState, heading } from "./lib/ui.js";
 const loaders = [];
 let isFirstView = true;
 
+/** @returns {Promise<never>} */
+async function reportFailedImport() {
+  await check(); // An unreachable node is reported as an outage.
+  if (!isFirstView) location.reload(); // Browsers do not retry a failed import until the document is reloaded.
+  throw new Error("The browser could not load the scripts of this view.");
+}
+
 /**
- * Defers loading a view's modules, so that the first view does not wait for those of all the others.
+ * Defers loading a view's modules, so that the first view does not wait for those of all the others. The users' names
+ * load at the same time.
  * @template {unknown[]} Args
  * @param {() => Promise<(...args: Args) => Promise<Node[]>>} load
  * @returns {(...args: Args) => Promise<Node[]>}
@@ -34,12 +43,8 @@ function lazy(load) {
   let render;
   loaders.push(async () => { render = await load(); });
   return async (...args) => {
-    // A loaded view starts synchronously, so that it can react to the navigation before the browser draws the next frame.
-    render ??= await load().catch(async () => {
-      await check(); // An unreachable node is reported as an outage.
-      if (!isFirstView) location.reload(); // Browsers do not retry a failed import until the document is reloaded.
-      throw new Error("The browser could not load the scripts of this view.");
-    });
+    // A loaded view starts before the browser draws the next frame, so that it can react to the navigation.
+    [render] = await Promise.all([render ?? load().catch(reportFailedImport), !edge && !linkKey() && !home && loadNames()]);
     return render(...args);
   };
 }
