@@ -152,8 +152,8 @@ function headlineElement(text) {
  */
 function suppressionReasons(a) {
   if (a.local && !a.silenced_by.length) return a.local.state === "active" ? [] : [nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, `${a.local.state} at its site`)];
-  // On a global node, this is the reason that the alert's edge reported.
-  const [how = "", what = ""] = (a.suppressed || "").split(/:(.*)/s);
+  // On a global node, this is the reason that the alert's edge reported. The edge also reports its copy of a global silence.
+  const [how = "", what = ""] = a.silenced_by.length && a.suppressed?.startsWith("silence:") ? [] : (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */
   const by = [
     ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${displayName(s.created_by)} until `, when(s.ends_at),
@@ -365,7 +365,7 @@ function choose(name, value) {
  */
 async function scopeParts(address) {
   const scope = await loadScope(), site = chosen(address, "site");
-  return [scopeMenus(scope, name => chosen(address, name), choose, [["kind", [["", "All alerts"], ["paging", "Only paging"], ["local", "Only local"]]]]),
+  return [scopeMenus(scope, name => chosen(address, name), choose, [["kind", [["", "All alerts"], ["paging", "Only forwarded"], ["local", "Only local"]]]]),
     sharingNotice(address.get("kind") === "paging" ? [] : scope.sites.filter(s => !site || s.site === site), "alerts")];
 }
 

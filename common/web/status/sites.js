@@ -182,7 +182,7 @@ function siteFacts(s, { list, silences, counts }) {
   /** @type {[string, ...(Node | string)[]][]} */
   const rows = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
   if (s.roster?.length) rows.push(["Roster", ...s.roster.map(r => element("div", {}, personLink(r.user), " ", element("small", {}, r.schedule || "")))]);
-  rows.push(["Incidents", openCountLinks(counts, "site", s.site) || "None open"], ["Alerts", alertCounts(s)],
+  rows.push(["Incidents", openCountLinks(counts, "site", s.site) || "None active"], ["Alerts", alertCounts(s)],
     ["Silences", silenceCounts(s, silences) || "None known"],
     ["Local alerts", ...sharingState(s), peers.length ? element("div", {}, "Another node may have them: ", ...peers) : ""],
     ["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);

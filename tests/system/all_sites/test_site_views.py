@@ -150,3 +150,9 @@ def test_a_restarted_node_links_to_its_peer(c, screen):
     c.start_global("g2")
     c.wait_ready("g2", PATIENCE_S)
     assert "No data" in show(c, screen, "sites/lon1", "Another node may have them: g1", "g2")
+
+
+def test_a_global_silence_is_not_also_shown_as_a_silence_of_the_site(c, screen):
+    assert c.ask("g1", "/api/v2/silences", silence(alertname="DatabaseDown"))[0] == 200
+    wait_for("the edge's copy", PATIENCE_S, lambda: any(a.get("suppressed") for a in c.shown("filter=alertname=DatabaseDown")), every=1)
+    assert "silenced at its site" not in show(c, screen, 'alerts?filter={alertname="DatabaseDown"}', "Replacing a power strip")
