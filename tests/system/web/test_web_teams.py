@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import web_company as company
-from cluster import PASSWORD, request, wait_for
+from cluster import PASSWORD, USER, request, wait_for
 
 long_only = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="runs only with TOCSIN_LONG=1")
 STATES = ("triggered", "acknowledged")
@@ -40,7 +40,7 @@ def reconfigure(world, old, new, node="g1"):
     path = Path(world.cluster.path("global.yml"))
     assert old in path.read_text()
     path.write_text(path.read_text().replace(old, new, 1))
-    code, body = world.cluster.ask(node, "/-/reload", {})
+    code, body = request(world.cluster.url(node) + "/-/reload", {}, user=f"{USER}:{PASSWORD}", timeout=120)
     assert code == 200, body
 
 
