@@ -96,6 +96,8 @@ def hostile_round(night: Night, front: Front, view: View, at: int | None) -> lis
         # Some hostile values cannot be part of a URL, so the name in the address is only hostile in the first round.
         name = front.instead(named[1]) if at is None else front.same.setdefault(named[1], named[1])
         address = address.replace(named[1], urllib.parse.quote(name, safe=""), 1)
+    if "#attach" in view.clicks and at is not None:  # The button needs a request that has the incident's ID in its URL.
+        front.same[address.removeprefix("incidents/")] = address.removeprefix("incidents/")
     night.visitor.visit(front.url, view._replace(address=f"{address}{'&' if '?' in address else '?'}round={at}"))
     error = "" if error_allowed else web_checks.load_error(night.screen)
     return web_checks.injection(night.screen, PHONE[0]) + ([f"not displayed: {error}"] if error else [])
