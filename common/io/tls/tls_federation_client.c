@@ -1,5 +1,6 @@
 #include "common/io/tls/tls_federation_client.h"
 
+#include "common/base/buf.h"
 #include "common/base/hash.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/file_stamp.h"
@@ -138,40 +139,23 @@ static int load_crl(struct credentials *m, BIO *bio, const char *file, struct er
     return 0;
 }
 
-/* Returns a copy of the file's content, or NULL if memory is short, and adds it to the hash. */
-static BIO *read_content(BIO *file, uint64_t *hash)
-{
-    BIO *copy = BIO_new(BIO_s_secmem());
-    char chunk[4096];
-    int n;
-
-    while (copy != NULL && (n = BIO_read(file, chunk, sizeof(chunk))) > 0) {
-        *hash = xxh64(chunk, (size_t)n, *hash);
-        if (BIO_write(copy, chunk, n) != n) {
-            BIO_free(copy);
-            copy = NULL;
-        }
-    }
-    OPENSSL_cleanse(chunk, sizeof(chunk));
-    return copy;
-}
-
 static int load_file(struct credentials *m, size_t i, const char *file, struct err *err)
 {
     static int (*const loaders[FILES])(struct credentials *, BIO *, const char *,
                                        struct err *) = {load_cert, load_key, load_ca, load_crl};
     static const char *const names[FILES] = {"certificate", "key", "CA", "CRL"};
-    BIO *bio = BIO_new_file(file, "r"), *content;
-    int rc = errno;
+    struct buf text CLEARED = BUF_EMPTY;
+    int rc = file_read(file, PEM_BYTES_MAX, &text, err);
+    BIO *bio;
 
-    if (bio == NULL) {
-        ERR_clear_error();
-        return err_set(err, rc != 0 ? -rc : -EIO, "%s %s: %s", names[i], file, strerror(rc));
-    }
-    content = read_content(bio, &m->content_hash);
+    if (rc < 0)
+        return err_set(err, rc, "%s %s: %s", names[i], file, strerror(-rc));
+    m->content_hash = xxh64(buf_str(&text).p, text.n, m->content_hash);
+    bio = BIO_new_mem_buf(buf_str(&text).p, (int)text.n);
+    rc = bio != NULL ? loaders[i](m, bio, file, err) : openssl_failed(err, names[i], file);
     BIO_free(bio);
-    rc = content != NULL ? loaders[i](m, content, file, err) : openssl_failed(err, names[i], file);
-    BIO_free(content);
+    if (text.n > 0)
+        OPENSSL_cleanse(text.p, text.n);
     return rc;
 }
 

@@ -11,8 +11,6 @@
 
 #define LOG_COMPONENT "tls"
 
-#define PEM_BYTES_MAX MIB(16) /* CRLs can be large. */
-
 /* Returns the oldest error in OpenSSL's queue and clears the queue. */
 static const char *tls_error_text(void)
 {

@@ -6,6 +6,8 @@
 #include "common/io/sys/loop.h"
 #include "common/io/tls/tls_server.h"
 
+#define PEM_BYTES_MAX MIB(16) /* CRLs can be large. */
+
 struct tls_credentials {
     SSL_CTX *ctx;
     /* CAs and CRLs for verifying clients, owned by ctx. NULL if clients are not verified. */
