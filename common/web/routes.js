@@ -32,8 +32,8 @@ async function reportFailedImport() {
 }
 
 /**
- * Defers loading a view's modules, so that the first view does not wait for those of all the others. The users' names
- * load at the same time.
+ * Loads a view's modules when the view is first opened, so that it does not wait for the modules of other views. The
+ * users' full names are requested in parallel.
  * @template {unknown[]} Args
  * @param {() => Promise<(...args: Args) => Promise<Node[]>>} load
  * @returns {(...args: Args) => Promise<Node[]>}
