@@ -9,6 +9,9 @@
 #include "edge/core/spool/spool_internal.h"
 
 #include <assert.h>
+#include <stdlib.h>
+
+#define CLOCK_SET_MS MS_PER_MIN /* The tiers treat a smaller difference as drift. */
 
 void spool_chain_put_json(struct json_writer *w, const struct spool_chain *c, uint64_t episode)
 {
@@ -34,7 +37,7 @@ struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
     struct kept_row *r;
-    size_t kind, head;
+    size_t kind, first_seen_at, head;
     char fp[17];
 
     json_open_object(&w);
@@ -43,8 +46,9 @@ struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
     (void)snprintf(fp, sizeof(fp), "%016llx", (unsigned long long)fields->fp);
     JSON_PUT(&w, KV("fp", fp), KV("episode", fields->episode),
              KV("state", fields->firing ? STR("firing") : STR("resolved")),
-             KV("reason", fields->reason), KV("suppressed", fields->suppressed),
-             KV("first_seen_ms", fields->first_seen_wall_ms),
+             KV("reason", fields->reason), KV("suppressed", fields->suppressed));
+    first_seen_at = b.n + strlen(",\"first_seen_ms\":");
+    JSON_PUT(&w, KV("first_seen_ms", fields->first_seen_wall_ms),
              KV("transitions", fields->transitions));
     if (fields->was.epoch != 0)
         JSON_PUT(&w, KV("was_epoch", fields->was.epoch), KV("was_seq", fields->was.seq));
@@ -60,6 +64,7 @@ struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
     r->json = (struct str){.p = (char *)(r + 1), .n = b.n};
     memcpy(r + 1, b.p, b.n);
     r->kind = str_sub(r->json, kind, kind + fields->kind.n);
+    r->first_seen_at = first_seen_at;
     r->tail = head;
     r->suppressed = (struct str){.p = (char *)(r + 1) + b.n, .n = fields->suppressed.n};
     if (fields->suppressed.n > 0)
@@ -172,9 +177,25 @@ static void add_void(struct buf *voids, uint64_t from, uint64_t to)
     buf_add_char(voids, ']');
 }
 
+/* A global node converts first_seen_ms with this edge's current clock offset. If the clock has been
+ * set since the episode began, the stored time is therefore replaced. */
+static void add_head(struct buf *rows, const struct kept_row *r, struct now now)
+{
+    int64_t first_seen_ms = now.wall_ms - (now.mono_ms - r->first_seen_mono_ms);
+    struct str head = str_sub(r->json, 0, r->tail);
+
+    if (llabs(first_seen_ms - r->first_seen_wall_ms) < CLOCK_SET_MS) {
+        buf_add_str(rows, head);
+        return;
+    }
+    buf_add_str(rows, str_sub(head, 0, r->first_seen_at));
+    buf_add_fmt(rows, "%lld", (long long)first_seen_ms);
+    buf_add_str(rows, str_sub(head, str_find_any(head, r->first_seen_at, ","), head.n));
+}
+
 static void add_row(struct buf *rows, const struct kept_row *r, struct now now)
 {
-    buf_add_str(rows, str_sub(r->json, 0, r->tail));
+    add_head(rows, r, now);
     if (str_eq(r->kind, SPOOL_EPISODE)) {
         buf_add_str(rows, STR(",\"age_ms\":"));
         buf_add_u64(rows, (uint64_t)(now.mono_ms - r->first_seen_mono_ms));

@@ -27,7 +27,8 @@ struct kept_row {
     struct spool_chain chain;
     struct spool_end end;
     struct str json;
-    struct str kind; /* points into `json` */
+    struct str kind;      /* points into `json` */
+    size_t first_seen_at; /* offset of the value of "first_seen_ms" in `json` */
     /* Offset of ,"labels" in `json`. The text from there on stays the same when the row is
      * renumbered. */
     size_t tail;

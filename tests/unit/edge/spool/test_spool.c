@@ -354,6 +354,27 @@ static void short_gaps_form_a_chain_across_restarts(void **state)
     driver_clear(&d);
 }
 
+static void first_seen_follows_a_clock_that_was_set(void **state)
+{
+    static const int64_t steps_ms[] = {4 * MS_PER_H, -4 * MS_PER_H, MS_PER_S};
+    char expected[64];
+
+    (void)state;
+    for (size_t n = 0; n < ARRAY_SIZE(steps_ms); n++) {
+        int64_t first_seen_ms;
+
+        setup();
+        append(7, true);
+        first_seen_ms = d.now.wall_ms + (steps_ms[n] == MS_PER_S ? 0 : steps_ms[n]);
+        driver_advance(&d, 2000);
+        d.now.wall_ms += steps_ms[n];
+        (void)snprintf(expected, sizeof(expected), ",\"first_seen_ms\":%ld,\"transitions\":1,",
+                       first_seen_ms);
+        assert_true(last_row_has(expected));
+        driver_clear(&d);
+    }
+}
+
 static void certain_resolve_continues_an_episode_in_doubt(void **state)
 {
     (void)state;
@@ -429,6 +450,7 @@ int main(void)
         cmocka_unit_test(rows_become_sendable_when_their_transaction_completes),
         cmocka_unit_test(damaged_row_raises_the_epoch),
         cmocka_unit_test(short_gaps_form_a_chain_across_restarts),
+        cmocka_unit_test(first_seen_follows_a_clock_that_was_set),
         cmocka_unit_test(certain_resolve_continues_an_episode_in_doubt),
         cmocka_unit_test(gap_includes_the_downtime_of_the_edge),
         cmocka_unit_test(new_firing_ends_a_chain),
