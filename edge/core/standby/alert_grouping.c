@@ -598,12 +598,15 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
     spool_each_firing(uplink_spool(edge_uplink(e)), review_spool_row, &v);
     standby_overflow_each(e, s, review_overflow_alert, &v);
     TAILQ_FOREACH (i, &s->incidents, link) {
+        /* The next incident begins without a record, which must replace the stored one too. */
+        bool had_record = standby_has_record(i);
+
         standby_leave_suppressed(i, now);
         review_gaps(&v, i);
         update_incident(&v, i);
         if (i->seen.coverage_grew)
             standby_incident_changed(s, i, out);
-        else if (i->firings_changed && standby_has_record(i))
+        else if (had_record && (i->firings_changed || !standby_has_record(i)))
             standby_store_incident(i, out);
     }
     /* An alert that the spool rejected adds no row when it resolves, so keep reviewing for as long
