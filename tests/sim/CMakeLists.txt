@@ -67,7 +67,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     # A page is still being retried when its step is interrupted.
     add_test(NAME sim_superseded_retry COMMAND sim --seed 17)
     # Seed 173 covers the journal before a grant of paging duty. In the others, a wrong clock meets a restart, standby or a single edge.
-    foreach(seed 173 432 518 671 817 952)
+    foreach(seed 173 432 518 671 787 817 952)
         add_test(NAME sim_cuts_${seed} COMMAND sim --cuts --seed ${seed})
         set_tests_properties(sim_cuts_${seed} PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
     endforeach()

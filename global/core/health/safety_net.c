@@ -133,17 +133,21 @@ static bool lacks_facts(const struct incident *i)
 }
 
 /* Nodes can disagree on whether a firing has begun a new generation. The paging node then has it in
- * the previous one, and its own safety net applies. */
-static bool is_in_previous_generation(const struct global *g, const struct report *report)
+ * an earlier one, and its own safety net applies. A node without paging duty does not publish its
+ * generations, so it can be several ahead of the newest mirror. */
+static bool is_in_earlier_generation(const struct global *g, const struct report *report)
 {
+    const struct incident *i = report->incident;
+    uint64_t published = dedup_find(g, str_from(i->dedup_key))->mirror_generation;
     char id[INCIDENT_ID_N + 1];
-    const struct mirror *previous;
+    const struct mirror *earlier;
 
     if (duty_for_stream(g, report->stream))
         return false;
-    incident_make_id(id, str_from(report->incident->dedup_key), report->incident->generation - 1);
-    previous = mirror_find(g, duty_holder(g, report->stream->site), str_from(id));
-    return previous != NULL && previous->ended_wall_ms == 0;
+    incident_make_id(id, str_from(i->dedup_key),
+                     published < i->generation ? published : i->generation - 1);
+    earlier = mirror_find(g, duty_holder(g, report->stream->site), str_from(id));
+    return earlier != NULL && earlier->ended_wall_ms == 0;
 }
 
 static bool was_named(const struct global *g, const struct report *report)
@@ -153,7 +157,7 @@ static bool was_named(const struct global *g, const struct report *report)
     bool has_cursors = false;
 
     if (!has_accepted_page(i))
-        return is_in_previous_generation(g, report);
+        return is_in_earlier_generation(g, report);
     if (!receives_facts(g, report))
         return true;
     for (size_t n = i->facts.messages.n; n-- > 0;) {
