@@ -21,13 +21,16 @@ def test_an_older_node_at_either_end_shares_nothing_and_pages(tmp_path, release)
     def shared():
         return {s["site"]: (s["local"]["state"] != "off", s["alerts"]["info"]) for s in c.ask("g2", "/api/v1/sites?local=true")[1]["sites"]}
 
+    def paged():
+        return {row["body"]["commonLabels"]["alertname"] for row in receiver.pages()}
+
     try:
         c.start_all()
         for site in c.sites:
             assert c.post_alerts(site, "e1", [{"labels": {"alertname": "FanSlow", "severity": "info"}}]) == 200
             c.fire(site, f"Down-{site}")
         wait_for("the local alert", PATIENCE_S, lambda: shared() == {"fra1": (True, 1), "ams1": (False, 0)}, every=0.5)
-        wait_for("the pages", PATIENCE_S, lambda: {r["body"]["tocsin"]["title"] for r in receiver.pages()} >= {"Down-fra1", "Down-ams1"})
+        wait_for("the pages", PATIENCE_S, lambda: paged() >= {"Down-fra1", "Down-ams1"})
         assert "snapshots" not in Path(c.path("g1.log")).read_text()
     finally:
         c.stop()
