@@ -260,7 +260,12 @@ def test_released_values_install_and_upgrade_with_the_same_specs(plane, tmp_path
         for flag in ("--reuse-values", "--reset-values"):
             plane.upgrade(name, CHART, values, flag, "--no-hooks")
             assert installed_specs(plane, name) == before, (name, flag)
+    # The current example enables backups, for which the guide has the admin delete the StatefulSets first.
+    plane.run("kubectl", "--namespace=large", "delete", "statefulset", "tocsin-edge", "tocsin-global", "--cascade=orphan")
     plane.upgrade("large", CHART, {}, f"--values={CHART}/ci/large-values.yaml", "--no-hooks")
+    specs = installed_specs(plane, "large")
+    for name in "tocsin-edge", "tocsin-global":
+        assert [claim["metadata"]["name"] for claim in specs["StatefulSet", name]["volumeClaimTemplates"]] == ["state", "backups"]
 
 
 def test_an_upgrade_keeps_the_generated_credentials(plane):
