@@ -26,6 +26,10 @@ from released import BY_VERSION
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
 RELEASED = BY_VERSION["0.1.0"].commit  # This release has no packaging, so the test adds that of the next release.
+RELEASED_ORGANIZATION = """
+escalation_policies: [{name: default, steps: [{notify: [{role: primary}], delay: 10m}], repeat: 2}]
+teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]
+"""
 SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
 EDGES = ["e1", "e2"]
 PORT = 8080  # of the receiver
@@ -89,6 +93,11 @@ def edit(host, path, example="{}", remove=()):
     """Merges an example into a YAML file, and removes top-level keys from it."""
     config = merged(yaml.safe_load(host.read(path)), yaml.safe_load(example))
     host.write(path, yaml.safe_dump({key: value for key, value in config.items() if key not in remove}, sort_keys=False))
+
+
+def keep_settings(host, path, *keys):
+    """Removes all other top-level keys from a generated file, because the released version rejects the settings that came later."""
+    edit(host, path, remove=yaml.safe_load(host.read(path)).keys() - keys)
 
 
 def web_certificates(folder, names):
@@ -303,13 +312,11 @@ def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts
             receiver = Receiver(PORT, os.path.join(FOLDER, "pages.jsonl"), host=netns.HUB)
         d = Deployment("upgrade", net, bare, old, new, hosts)
         d.generate()
-        # Leave out the settings that the released version does not support.
         for host in d.globals:
-            edit(d.admin, f"{HOME}/tocsin/{host.name}/global.yml",
-                 "teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]",
-                 remove=["users", "schedules", "access", "editing", "profiles", "rosters", "shift_notices"])
+            keep_settings(d.admin, f"{HOME}/tocsin/{host.name}/global.yml", "globals", "cluster", "receivers")
+            edit(d.admin, f"{HOME}/tocsin/{host.name}/global.yml", RELEASED_ORGANIZATION)
         for host in d.edges:
-            edit(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", remove=["standby", "receivers", "heartbeats"])
+            keep_settings(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", "version", "site", "uplink", "forward", "peers")
         d.start()
         client = d.edges[-1]  # Its tocsinctl is upgraded together with the nodes.
         d.log_in(client)
