@@ -44,6 +44,7 @@ class Storm:
 
     due_s: dict[tuple[str, str], int]  # When each person and contact method is due, relative to the start of a round.
     url: str  # The node that pages.
+    group_wait_s = 0  # How much later the steps of the first incident are due. Standby does not wait.
     global_nodes: tuple[str, ...] = ("g1",)
 
     def __init__(self, folder: Path, policy: Policy) -> None:
@@ -118,7 +119,7 @@ class Storm:
         waits = [next((page.at for page in pages if service in page.services and page.at >= due), end) - due
                  for service in STORM for round_s in range(0, RUN_S, self.policy.first_step_s + self.policy.second_step_s)
                  if (due := self.fired[service] + round_s + self.due_s[user, method]) < end]
-        return len(pages), waits[0], max(waits)
+        return len(pages), waits[0] - self.group_wait_s, max(waits)
 
     def digest(self, user: str, method: str) -> Page:
         """Returns the largest digest, with all the incidents that its answer covers."""
@@ -152,6 +153,8 @@ class Storm:
 
 
 class GlobalTier(Storm):
+    group_wait_s = 2  # The default of group_wait.
+
     def __init__(self, folder: Path, policy: Policy) -> None:
         super().__init__(folder, policy)
         self.url = self.cluster.global_url("g1")
