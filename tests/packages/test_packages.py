@@ -165,9 +165,9 @@ class Deployment:
         assert found
         self.run(script)
 
-    def start(self):
+    def start(self, backups=True):
         for script in blocks("setup-manual.md", "Install and start the nodes", "sh"):
-            self.run(script)
+            self.run("".join(line for line in script.splitlines(keepends=True) if backups or "tocsin-backup" not in line))
 
     def log_in(self, host):
         """Configures tocsinctl on a node, using only settings that the released version supports."""
@@ -317,7 +317,7 @@ def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts
             edit(d.admin, f"{HOME}/tocsin/{host.name}/global.yml", RELEASED_ORGANIZATION)
         for host in d.edges:
             keep_settings(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", "version", "site", "uplink", "forward", "peers")
-        d.start()
+        d.start(backups=False)  # The released tocsinctl has no backup command.
         client = d.edges[-1]  # Its tocsinctl is upgraded together with the nodes.
         d.log_in(client)
 
