@@ -505,6 +505,10 @@ class Told:
         """Whether both receivers have heard all of it: (status, name)."""
         return all(set(news) <= {(r.status, r.group) for r in self.rows(kind)} for kind in ("hook", "slack"))
 
+    def is_resolved(self, name):
+        """Returns whether the latest notification of an alert is a resolved one, at both receivers."""
+        return all([r.status for r in self.rows(kind) if r.group == name][-1] == "resolved" for kind in ("hook", "slack"))
+
     def faults(self, changes, silences):
         """Without what Debian's Alertmanagers do to each other, which is printed only."""
         found = [f for kind in ("hook", "slack") for f in told.check(changes, silences, self.rows(kind))]
@@ -586,6 +590,8 @@ def test_takes_the_place_of_debians_alertmanagers_and_gives_it_back(bare, new, h
             change(f"C{i}", f"B{i}")
         for host in hosts:
             assert {muted, later} <= set(host.run("amtool --alertmanager.url=http://localhost:9093 silence query -q").split())
+        # An Alertmanager that sent a stale notification corrects it only at its next flush.
+        wait_for("the last resolved notification", PATIENCE_S, lambda: news.is_resolved(f"B{len(hosts) - 1}"))
         prometheus.over = True
         prometheus.thread.join()
         receiver.close()
