@@ -1,6 +1,7 @@
 """A complete installation for the network benchmarks: sites with two edges each, three global nodes and a webhook receiver.
 
-Each node runs with the default timers in its own network namespace. The receiver and the benchmark share another namespace."""
+Each node runs in its own network namespace. The receiver and the benchmark share another namespace. The timers have their defaults,
+except that group_wait is 0, so that a first page is due when its alert is posted."""
 import argparse
 import collections
 import contextlib
@@ -30,6 +31,7 @@ TIMEOUT_S = 120  # A page that is later than this counts as missed.
 GLOBAL_YML = """\
 globals: @GLOBALS@
 cluster: {secret_file: cluster.key}
+group_wait: 0s
 receivers: [{name: pager, webhook_configs: [{url: "@RECEIVER@/pager"}]}]
 teams: [{name: root, escalation_policy: default, roles: {primary: pager}}]
 escalation_policies: [{name: default, steps: [%s]}]
