@@ -73,14 +73,14 @@ static bool is_alarm(const struct incident *i)
     return i->system != NULL && !system_alert_is_manual(i->system);
 }
 
-/* Returns since when the incident has been firing. An alarm has no start time, so after the loss of
- * the database it may be older than it appears. */
+/* Returns since when the incident has been firing. An alarm has no start time, so after a crash it
+ * may be older than it appears, because a failing or lost database has no record of it. */
 static int64_t firing_since_mono(const struct global *g, const struct incident *i)
 {
     int64_t since_ms = i->begun_mono_ms;
     const struct report *report;
 
-    if (is_alarm(i) && node_context(g)->fresh && node_context(g)->crashed)
+    if (is_alarm(i) && node_context(g)->crashed)
         return since_ms - ALARM_DETECTION_MS;
     TAILQ_FOREACH (report, &i->holding, holding_link) {
         /* An edge of an older release reports no age. */

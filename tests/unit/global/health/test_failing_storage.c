@@ -43,6 +43,20 @@ static void a_single_node_raises_a_critical_alarm(void **state)
     world_clear(&w);
 }
 
+static void an_alarm_that_was_not_stored_is_marked_after_a_restart(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    fill_disk(&w);
+    assert_contains(last_page(&w)->body, "\"possible_duplicate\":\"\"");
+    world_restart(&w);
+    fill_disk(&w);
+    assert_contains(last_page(&w)->body, "\"possible_duplicate\":\"restart\"");
+    world_clear(&w);
+}
+
 static void the_alarm_pages_again_if_no_peer_takes_over(void **state)
 {
     struct world w;
@@ -122,6 +136,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_single_node_raises_a_critical_alarm),
+        cmocka_unit_test(an_alarm_that_was_not_stored_is_marked_after_a_restart),
         cmocka_unit_test(the_alarm_pages_again_if_no_peer_takes_over),
         cmocka_unit_test(pages_that_cannot_be_replicated_raise_no_alarm),
         cmocka_unit_test(the_healthy_node_pages_incidents_without_alerts),
