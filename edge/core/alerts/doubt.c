@@ -194,14 +194,21 @@ static enum alert_change on_report(struct edge *e, struct tracked_alert *t,
     return ALERT_RESOLVED;
 }
 
+/* A repeat is recognized by its end time alone, because the clock may have been set back since. */
+static bool repeats_early_resolve(const struct edge *e, const struct alert *a,
+                                  const struct alert_input *in)
+{
+    return a->has_reports && entry_of(e, a)->times.ends_wall_ms == in->ends_wall_ms;
+}
+
 /* Returns whether a post moves the end of the whole alert back to the present, or repeats that. */
 static bool is_early_resolve(const struct edge *e, const struct alert *a,
                              const struct alert_input *in, struct now now)
 {
-    if (!a->firing || in->timeout || in->ends_wall_ms - now.wall_ms > EARLY_RESOLVE_MAX_MS)
+    if (!a->firing || in->timeout)
         return false;
-    return a->shortened ||
-           (a->has_reports && entry_of(e, a)->times.ends_wall_ms == in->ends_wall_ms);
+    return repeats_early_resolve(e, a, in) ||
+           (a->shortened && in->ends_wall_ms - now.wall_ms <= EARLY_RESOLVE_MAX_MS);
 }
 
 /* A sender that is not an evaluator, such as amtool, speaks for the whole alert. */
@@ -276,9 +283,10 @@ enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_chan
     if (!sender_is_evaluator(r->user_agent, in->generator_url))
         return on_other_sender(e, a, change, in, is_early_resolve(e, a, in, now), now);
     struct tracked_alert *t = track(e, a, now);
+    bool fires = a->firing && change != ALERT_IGNORED && !repeats_early_resolve(e, a, in);
     struct replica_report post = {
         .sender = replica_sender(r->from, in->generator_url),
-        .state = a->firing && change != ALERT_IGNORED ? REPLICA_FIRING : REPLICA_RESOLVED,
+        .state = fires ? REPLICA_FIRING : REPLICA_RESOLVED,
         .starts_wall_ms = in->starts_wall_ms,
         .ends_wall_ms = in->ends_wall_ms,
         .until_mono_ms = a->firing && a->extended ? a->until_mono_ms

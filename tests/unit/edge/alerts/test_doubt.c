@@ -310,6 +310,27 @@ static void an_early_resolve_counts_only_for_paging(void **state)
     }
 }
 
+static void a_repeated_early_resolve_does_not_fire_after_a_clock_step(void **state)
+{
+    static const char *const agents[] = {"curl/7.88.1", "Prometheus/3.5.0"};
+    struct driver *d = *state;
+
+    for (size_t i = 0; i < ARRAY_SIZE(agents); i++) {
+        struct replica r = prometheus("Down", "10.0.0.1");
+
+        r.agent = agents[i];
+        fire_again(d, &r);
+        end_ahead(d, &r, 300);
+        d->now.wall_ms -= MS_PER_DAY;
+        driver_advance(d, 30 * MS_PER_S);
+        repeat(d, &r);
+        assert_forwarded(d, "Down", "resolved");
+        d->now.wall_ms += MS_PER_DAY;
+        fire_again(d, &r);
+        assert_forwarded(d, "Down", "firing");
+    }
+}
+
 static void a_recurrence_after_an_early_resolve_has_its_own_start(void **state)
 {
     struct driver *d = *state;
@@ -673,6 +694,7 @@ int main(void)
         EDGE_TEST(a_resolve_from_a_fast_clock_is_not_an_expiry),
         EDGE_TEST(a_flapping_replica_does_not_displace_a_firing_one),
         EDGE_TEST(an_early_resolve_counts_only_for_paging),
+        EDGE_TEST(a_repeated_early_resolve_does_not_fire_after_a_clock_step),
         EDGE_TEST(a_recurrence_after_an_early_resolve_has_its_own_start),
         EDGE_TEST(an_early_resolve_begins_and_ends_a_doubt),
         EDGE_TEST(two_missed_resends_end_the_doubt),
