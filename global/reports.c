@@ -115,14 +115,16 @@ static void write_postmortem(struct job *j)
     zoneinfo_free(database);
 }
 
-/* The range has no end, because the alerts of a disconnected site are recorded late. */
+/* The range starts before the first incident, because an outage may already be in progress. It has
+ * no end, because the alerts of a disconnected site are recorded late. */
 static void compute_postmortem(const char *directory, void *arg)
 {
     struct job *j = arg;
     const struct postmortem *p = j->postmortem;
     struct history_range range = HISTORY_ALL;
 
-    range.since_wall_ms = p->incidents_n > 0 ? p->incidents[0].opened_wall_ms : TIME_NEVER;
+    range.since_wall_ms =
+        p->incidents_n > 0 ? p->incidents[0].opened_wall_ms - REPORT_LOOKBACK_MS : TIME_NEVER;
     if (history_file_each(directory, range, add_postmortem_block, j, &j->err) >= 0)
         write_postmortem(j);
 }

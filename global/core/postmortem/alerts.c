@@ -7,6 +7,7 @@
 #include "global/core/report/summary.h"
 
 #define LABELS_TEXT_MAX 1024
+#define SITE_UNREACHABLE "site unreachable"
 
 void postmortem_add_state(struct postmortem *p, struct postmortem_alert_state s,
                           struct labels labels)
@@ -77,29 +78,54 @@ static void add_alert(struct postmortem *p, struct str line, struct arena *a)
     postmortem_add_state(p, s, (struct labels){v, n});
 }
 
+static void keep_if_latest(struct postmortem *p, struct postmortem_event e)
+{
+    VEC_EACH (&p->earlier_site_events, struct postmortem_event, kept) {
+        if (!str_eq(kept->site, e.site))
+            continue;
+        e.site = kept->site;
+        if (e.noticed_wall_ms >= kept->noticed_wall_ms)
+            *kept = e;
+        return;
+    }
+    e.site = arena_str(p->request->arena, e.site);
+    *ARENA_PUSH(p->request->arena, &p->earlier_site_events) = e;
+}
+
 static void add_site(struct postmortem *p, struct str line, struct arena *a)
 {
+    struct postmortem_event e = {.incident = NULL};
     const struct json_view *o;
-    struct str what;
-    int64_t noticed_ms, contact_ms;
+    int64_t contact_ms;
 
     if (json_view_parse_object(line, a, &o, NULL) < 0)
         return;
-    what = str_eq_c(json_view_text(o, "cause"), "silent") ? STR("site unreachable")
-                                                          : STR("site reachable");
-    noticed_ms = time_field(o, "at_ms");
+    e.what = str_eq_c(json_view_text(o, "cause"), "silent") ? STR(SITE_UNREACHABLE)
+                                                            : STR("site reachable");
+    e.site = json_view_text(o, "site");
+    e.noticed_wall_ms = time_field(o, "at_ms");
     contact_ms = time_field(o, "last_contact_ms");
-    postmortem_add_event(p,
-                         (struct postmortem_event){contact_ms > 0 ? contact_ms : noticed_ms, NULL,
-                                                   what, json_view_text(o, "site"), STR_EMPTY,
-                                                   STR_EMPTY, .noticed_wall_ms = noticed_ms});
+    e.at_wall_ms = contact_ms > 0 ? contact_ms : e.noticed_wall_ms;
+    if (e.noticed_wall_ms < p->incidents[0].opened_wall_ms)
+        keep_if_latest(p, e);
+    else
+        postmortem_add_event(p, e);
+}
+
+void postmortem_add_ongoing_outages(struct postmortem *p)
+{
+    VEC_EACH (&p->earlier_site_events, const struct postmortem_event, e) {
+        if (str_eq_c(e->what, SITE_UNREACHABLE))
+            postmortem_add_event(p, *e);
+    }
 }
 
 static void add_dropped(struct postmortem *p, struct str line, struct arena *a)
 {
     const struct json_view *o;
 
-    if (json_view_parse_object(line, a, &o, NULL) < 0)
+    if (json_view_parse_object(line, a, &o, NULL) < 0 ||
+        time_field(o, "until_ms") < p->incidents[0].opened_wall_ms)
         return;
     report_request_add_gap(
         p->request,

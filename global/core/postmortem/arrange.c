@@ -68,8 +68,7 @@ static bool is_relevant(const struct postmortem *p, const struct postmortem_even
         return false;
     if (e->incident != NULL)
         return true;
-    return involves_site(p, e->site) && e->noticed_wall_ms >= p->incidents[0].opened_wall_ms &&
-           e->at_wall_ms <= last_resolve(p);
+    return involves_site(p, e->site) && e->at_wall_ms <= last_resolve(p);
 }
 
 static int by_time(const void *left, const void *right)
@@ -147,6 +146,7 @@ void postmortem_arrange(struct postmortem *p, struct interval_zones zones)
     size_t kept = 0;
     int64_t pause_ms;
 
+    postmortem_add_ongoing_outages(p);
     postmortem_derive_firings(p);
     collect_sites(p);
     VEC_EACH (&p->events, const struct postmortem_event, e) {

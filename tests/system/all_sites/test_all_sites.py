@@ -85,15 +85,32 @@ def test_a_dark_site_keeps_its_last_alerts(c):
     assert (site, reachable) == ("lon1", "false") and int(triggered) > 0
 
 
+def wait_for_incident(c, team, title):
+    return wait_for(title, PATIENCE_S, lambda: [i for i in c.incidents("g1", f"?team={team}") if i["title"] == title], every=1)[0]
+
+
+def times_at_lon1(c, incident, what):
+    events = json.loads(c.tocsinctl("postmortem", incident["id"], "-o", "json").stdout)["events"]
+    return [e["at"] for e in events if e["what"] == what and e.get("site") == "lon1"]
+
+
 @pytest.mark.parametrize(("team", "title"), [("storage", "DiskFull"), ("root", "TocsinSiteSilent lon1")])
 def test_the_postmortem_dates_an_outage_at_the_last_contact(c, team, title):
-    incident = wait_for(title, PATIENCE_S, lambda: [i for i in c.incidents("g1", f"?team={team}") if i["title"] == title], every=1)[0]
-
-    def outages():
-        events = json.loads(c.tocsinctl("postmortem", incident["id"], "-o", "json").stdout)["events"]
-        return [e["at"] for e in events if e["what"] == "site unreachable" and e["site"] == "lon1"]
-
+    incident = wait_for_incident(c, team, title)
     since = c.site("lon1")["unreachable_since"]
-    wait_for("the outage in the postmortem", PATIENCE_S, lambda: since in outages(), every=1)
+    wait_for("the outage in the postmortem", PATIENCE_S, lambda: since in times_at_lon1(c, incident, "site unreachable"), every=1)
     noticed = re.findall(r'ts=(\S+) .*msg="site is unreachable" site=lon1', Path(c.path("g1.log")).read_text())[-1]
     assert (datetime.fromisoformat(noticed) - datetime.fromisoformat(since)).total_seconds() > 29
+
+
+def test_the_postmortem_shows_an_earlier_outage_only_if_it_was_still_in_progress(c):
+    since = c.site("lon1")["unreachable_since"]
+    c.fire("lon1", alert("DuringOutage", "critical", team="storage"))
+    c.heal("lon1")
+    during = wait_for_incident(c, "storage", "DuringOutage")
+    wait_for("the end of the outage", PATIENCE_S, lambda: times_at_lon1(c, during, "site reachable"), every=1)
+    assert times_at_lon1(c, during, "site unreachable")[:1] == [since]
+    c.fire("lon1", alert("AfterOutage", "critical", team="storage"))
+    after = wait_for_incident(c, "storage", "AfterOutage")
+    assert times_at_lon1(c, after, "alert firing")
+    assert not times_at_lon1(c, after, "site unreachable") and not times_at_lon1(c, after, "site reachable")
