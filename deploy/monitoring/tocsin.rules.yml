@@ -118,7 +118,7 @@ groups:
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsintokenexpiring
 
       - alert: TocsinClockOff
-        # An offset of less than a minute is harmless. Time synchronization can take several minutes after it starts.
+        # The edge reports only offsets of a minute or more. Time synchronization can take several minutes after it starts.
         expr: abs(tocsin_clock_corrected_seconds) >= 60 or abs(tocsin_senders_clock_ahead_seconds) >= 60
         for: 15m
         labels: {severity: warning}
