@@ -13,7 +13,9 @@ import pytest
 import web_catalog
 import web_checks
 from cluster import PASSWORD, USER, Cluster, Receiver, free_port_base, request, wait_for
+from history_lines import HistoryFile
 from one_phone import PATIENCE_S, as_yaml
+from replay_history import entry
 
 MARKUP = "<b>x</b> | `y` **z** [a](/b) @all\n# c"
 NAMES = {"fra1": [MARKUP, *(f"DiskFull{n}" for n in range(11))], "ams1": [f"LinkDown{n}" for n in range(10)],
@@ -220,6 +222,17 @@ def test_a_paging_service_cannot_announce_shifts(c):
     c.write("wrong.yml", text.replace('"name": "channel",', '"name": "channel", "pagerduty_configs": [{"routing_key": "k"}],'))
     check = c.tocsinctl("check-config", c.path("wrong.yml"), check=False)
     assert check.returncode == 1 and "cannot announce shifts" in check.stdout + check.stderr
+
+
+def test_only_history_lost_since_the_first_incident_gives_a_warning(c):
+    first = timeline(c, node="g2")["incidents"][0]
+    opened = int(datetime.fromisoformat(first["opened_at"]).timestamp() * 1000)
+    c.kill("g2")
+    with closing(HistoryFile(Path(c.path("data-g2")))) as history:
+        history.add([entry(at, "dropped", entries=5, from_ms=at - 1, until_ms=at) for at in (opened - 3600000, opened + 1000)])
+    c.start_global("g2")
+    c.wait_ready("g2", PATIENCE_S)
+    assert [gap["kind"] for gap in timeline(c, f"incident={first['id']}", "g2")["gaps"]].count("entries_dropped") == 1
 
 
 def test_a_node_without_history_shows_the_latest_firings(c):
