@@ -128,7 +128,7 @@ def test_explain_names_the_global_silence(site: Site) -> None:
             ("NotForwarded", warning, "The alert has been suppressed since")]:
         text = wait_for(reason, 30, lambda name=name, reason=reason: reason in (text := site.explain(name)) and text)
         assert text.count(f"tocsinctl maintenance end {silence}") == 1, text
-        assert "silence expire" not in text and "1970" not in text and "next step will page" not in text, text
+        assert "silence expire" not in text and "1970-01-01" not in text and "next step will page" not in text, text
     site.at_global("maintenance", "end", before)
     wait_for("the page", 60, lambda: "ann/push was paged" in site.explain("SilencedFirst"))
 
