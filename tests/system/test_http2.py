@@ -53,6 +53,7 @@ class Server:
             try:
                 raw = self.listener.accept()[0]
             except OSError:
+                self.listener.close()  # If another thread closed it, this one could accept from the next socket with that descriptor.
                 return
             self.connections += 1
             threading.Thread(target=self.serve, args=(raw, self.connections), daemon=True).start()
@@ -170,7 +171,7 @@ def start(h2, tmp_path):
         if isinstance(x, Edge):
             x.end(signal.SIGKILL)
         else:
-            x.listener.close()
+            x.listener.shutdown(socket.SHUT_RDWR)
 
 
 def fire(edge, name):

@@ -417,6 +417,7 @@ class FakeGlobal:
             try:
                 tcp, _ = self.listener.accept()
             except OSError:
+                self.listener.close()
                 return
             try:
                 with self.context.wrap_socket(tcp, server_side=True) as s:
@@ -448,7 +449,7 @@ def run_edge(c, name, cert):
         wait_for("the edge's connections", 30, lambda: fake.requests > 0 or fake.refused > 1)
     finally:
         c.kill(name, signal.SIGTERM)
-        fake.listener.close()
+        fake.listener.shutdown(socket.SHUT_RDWR)
     return fake.requests, fake.refused
 
 

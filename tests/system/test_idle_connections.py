@@ -35,7 +35,7 @@ class Receiver:
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
-        with contextlib.suppress(OSError):
+        with self.listener, contextlib.suppress(OSError):
             while True:
                 threading.Thread(target=self.serve, args=(self.listener.accept()[0],), daemon=True).start()
 
@@ -128,7 +128,7 @@ def test_closed_while_idle(tmp_path, how):
         assert receiver.told.empty()
     finally:
         edge.end(signal.SIGKILL)
-        receiver.listener.close()
+        receiver.listener.shutdown(socket.SHUT_RDWR)
 
 
 class Held:
@@ -198,4 +198,4 @@ def test_a_close_that_crosses_with_a_message(tmp_path, how, times):
                 assert receiver.told.empty()
             finally:
                 edge.end(signal.SIGKILL)
-                receiver.listener.close()
+                receiver.listener.shutdown(socket.SHUT_RDWR)
