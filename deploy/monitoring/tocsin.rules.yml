@@ -118,8 +118,11 @@ groups:
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsintokenexpiring
 
       - alert: TocsinClockOff
-        # The edge reports only offsets of a minute or more. Time synchronization can take several minutes after it starts.
-        expr: abs(tocsin_clock_corrected_seconds) >= 60 or abs(tocsin_senders_clock_ahead_seconds) >= 60
+        # Alerts resolve late if Prometheus is over 5 seconds ahead. Time synchronization can take several minutes after it starts.
+        expr: |
+          abs(tocsin_clock_corrected_seconds) >= 60
+          or abs(tocsin_senders_clock_ahead_seconds) >= 60
+          or tocsin_senders_clock_ahead_seconds >= 5
         for: 15m
         labels: {severity: warning}
         annotations:

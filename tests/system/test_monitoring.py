@@ -31,6 +31,8 @@ FAULTS: list[tuple[str, dict[str, str], int, int]] = [
     ("TocsinSingleSignOnFailing", {f'tocsin_global_sso_logins_total{{{G1},result="unavailable"}}': "0x19 1x4 4x9"}, 24, 25),
     ("TocsinClockOff", {f"tocsin_clock_corrected_seconds{{{G1}}}": "0x4 -90x30"}, 19, 20),
     ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "0x4 61x30"}, 19, 20),
+    ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "0x4 5x30"}, 19, 20),
+    ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "-59x24 -60x30"}, 39, 40),
     ("TocsinAlertTableFills", {f"tocsin_alerts_stored{{{EDGE}}}": "10x4 81x20", f"tocsin_alerts_max{{{EDGE}}}": "100x30"}, 9, 10),
     ("TocsinAlertTableFills", {f'tocsin_global_members{{{G1},state="firing"}}': "10x4 81x20",
                                f"tocsin_global_members_max{{{G1}}}": "100x30"}, 9, 10),

@@ -1,6 +1,7 @@
 #include "edge/core/alerts/sender_clocks.h"
 
 #include "common/core/alerts/alert_firing_period.h"
+#include "common/core/alerts/replica_reports.h"
 #include "common/core/alerts/sender_clock_stats.h"
 #include "common/core/api/api_v2_common.h"
 #include "common/core/metrics/metrics_writer.h"
@@ -9,7 +10,6 @@
 #include <stdlib.h>
 
 #define LOG_EVERY_MS (10 * MS_PER_MIN) /* minimum interval between log messages for one sender */
-#define AHEAD_MIN_MS MS_PER_MIN
 /* How long a sender's clock is reported as ahead. Only new alerts reveal that, and they may be
  * rare. */
 #define AHEAD_KEPT_MS MS_PER_H
@@ -51,7 +51,7 @@ static const struct {
                   "the Prometheus server's clock is behind, or its notification queue is delayed"},
     [STARTS_IN_FUTURE] =
         {"received an alert whose start time is in the future; it fires now but will resolve late",
-         "the Prometheus server's clock is ahead"},
+         "the Prometheus server's clock is ahead, or this edge's clock is behind"},
 };
 
 static enum finding examine(const struct alert_input *in, const struct alert *a, struct now now)
@@ -59,7 +59,7 @@ static enum finding examine(const struct alert_input *in, const struct alert *a,
     int64_t late_ms = now.wall_ms - in->ends_wall_ms;
 
     if (late_ms < 0)
-        return in->from_prometheus && in->starts_wall_ms - now.wall_ms >= AHEAD_MIN_MS
+        return in->from_prometheus && in->starts_wall_ms - now.wall_ms > EARLY_RESOLVE_MAX_MS
                    ? STARTS_IN_FUTURE
                    : FINE;
     if (a->firing)

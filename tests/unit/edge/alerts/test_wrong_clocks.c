@@ -450,6 +450,28 @@ static void fast_prometheus_clock_shows_in_the_metrics(void **state)
     edge_teardown(&w.d);
 }
 
+static void an_offset_that_delays_resolves_shows_in_the_metrics(void **state)
+{
+    static const struct {
+        int64_t prometheus_ahead_s, edge_ahead_s, reported_s;
+    } cases[] = {{5, 0, 0}, {0, -5, 0}, {6, 0, 6}, {0, -20, 20}, {0, -59, 59}, {0, 20, 0}};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct prometheus p = {.url = "http://prom:9090",
+                               .ahead_ms = cases[i].prometheus_ahead_s * MS_PER_S};
+        char line[64];
+        struct world w;
+
+        setup(&w, &p, 1, cases[i].edge_ahead_s * MS_PER_S);
+        run_until(&w, 19);
+        (void)snprintf(line, sizeof(line), "\ntocsin_senders_clock_ahead_seconds %ld\n",
+                       cases[i].reported_s);
+        assert_contains(edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p, line);
+        edge_teardown(&w.d);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -468,6 +490,7 @@ int main(void)
         cmocka_unit_test(a_corrected_clock_does_not_delay_a_resolve_after_a_restart),
         cmocka_unit_test(slow_prometheus_clock_shows_in_the_metrics),
         cmocka_unit_test(fast_prometheus_clock_shows_in_the_metrics),
+        cmocka_unit_test(an_offset_that_delays_resolves_shows_in_the_metrics),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
