@@ -118,16 +118,20 @@ groups:
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsintokenexpiring
 
       - alert: TocsinClockOff
-        # Alerts resolve late if Prometheus is over 5 seconds ahead. Time synchronization can take several minutes after it starts.
+        # Alerts resolve late if an edge is over 5 seconds behind Prometheus, which the edge notices only when a new alert fires.
+        # Time synchronization can take several minutes after it starts.
         expr: |
           abs(tocsin_clock_corrected_seconds) >= 60
           or abs(tocsin_senders_clock_ahead_seconds) >= 60
           or tocsin_senders_clock_ahead_seconds >= 5
+          or -tocsin_global_edge_clock_ahead_seconds >= 5
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'Clock skew detected by {{ $labels.instance }}'
-          description: 'The clock of {{ $labels.instance }}, or of a Prometheus server that sends alerts to it, is off by {{ $value | humanizeDuration }}.'
+          description: >-
+            {{ $labels.instance }} has measured a clock offset of {{ $value | humanizeDuration }} within the last hour, which can cause
+            late or missed pages. Check its clock, and the clocks of the edges or Prometheus servers that send alerts to it.
           runbook_url: https://runbooks.example.org/tocsin/runbooks.md#tocsinclockoff
 
   - name: tocsin-edge

@@ -33,6 +33,7 @@ FAULTS: list[tuple[str, dict[str, str], int, int]] = [
     ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "0x4 61x30"}, 19, 20),
     ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "0x4 5x30"}, 19, 20),
     ("TocsinClockOff", {f"tocsin_senders_clock_ahead_seconds{{{EDGE}}}": "-59x24 -60x30"}, 39, 40),
+    ("TocsinClockOff", {f'tocsin_global_edge_clock_ahead_seconds{{{G1},site="fra1",node="e1"}}': "-20x9 -4x19 -5x30"}, 44, 45),
     ("TocsinAlertTableFills", {f"tocsin_alerts_stored{{{EDGE}}}": "10x4 81x20", f"tocsin_alerts_max{{{EDGE}}}": "100x30"}, 9, 10),
     ("TocsinAlertTableFills", {f'tocsin_global_members{{{G1},state="firing"}}': "10x4 81x20",
                                f"tocsin_global_members_max{{{G1}}}": "100x30"}, 9, 10),
