@@ -78,23 +78,9 @@ static void add_alert(struct postmortem *p, struct str line, struct arena *a)
     postmortem_add_state(p, s, (struct labels){v, n});
 }
 
-static void keep_if_latest(struct postmortem *p, struct postmortem_event e)
-{
-    VEC_EACH (&p->earlier_site_events, struct postmortem_event, kept) {
-        if (!str_eq(kept->site, e.site))
-            continue;
-        e.site = kept->site;
-        if (e.noticed_wall_ms >= kept->noticed_wall_ms)
-            *kept = e;
-        return;
-    }
-    e.site = arena_str(p->request->arena, e.site);
-    *ARENA_PUSH(p->request->arena, &p->earlier_site_events) = e;
-}
-
 static void add_site(struct postmortem *p, struct str line, struct arena *a)
 {
-    struct postmortem_event e = {.incident = NULL};
+    struct postmortem_event e = {.position = p->site_events.n};
     const struct json_view *o;
     int64_t contact_ms;
 
@@ -102,22 +88,11 @@ static void add_site(struct postmortem *p, struct str line, struct arena *a)
         return;
     e.what = str_eq_c(json_view_text(o, "cause"), "silent") ? STR(SITE_UNREACHABLE)
                                                             : STR("site reachable");
-    e.site = json_view_text(o, "site");
+    e.site = arena_str(p->request->arena, json_view_text(o, "site"));
     e.noticed_wall_ms = time_field(o, "at_ms");
     contact_ms = time_field(o, "last_contact_ms");
     e.at_wall_ms = contact_ms > 0 ? contact_ms : e.noticed_wall_ms;
-    if (e.noticed_wall_ms < p->incidents[0].opened_wall_ms)
-        keep_if_latest(p, e);
-    else
-        postmortem_add_event(p, e);
-}
-
-void postmortem_add_ongoing_outages(struct postmortem *p)
-{
-    VEC_EACH (&p->earlier_site_events, const struct postmortem_event, e) {
-        if (str_eq_c(e->what, SITE_UNREACHABLE))
-            postmortem_add_event(p, *e);
-    }
+    *ARENA_PUSH(p->request->arena, &p->site_events) = e;
 }
 
 static void add_dropped(struct postmortem *p, struct str line, struct arena *a)
@@ -221,4 +196,56 @@ void postmortem_derive_firings(struct postmortem *p)
         postmortem_add_gap(p, "alerts_truncated",
                            STR("The incidents have too many alerts, so the timeline and the chart "
                                "omit some of them."));
+}
+
+/* ---- outages ---- */
+
+static int by_site_and_time(const void *left, const void *right)
+{
+    const struct postmortem_event *a = left, *b = right;
+
+    if (!str_eq(a->site, b->site))
+        return str_cmp(a->site, b->site);
+    if (a->noticed_wall_ms != b->noticed_wall_ms)
+        return COMPARE(a->noticed_wall_ms, b->noticed_wall_ms);
+    return COMPARE(a->position, b->position);
+}
+
+/* An alert of a disconnected site opens its incident only after the outage, so its start counts. */
+static int64_t start_at_site(const struct postmortem *p, struct str site)
+{
+    int64_t wall_ms = p->incidents[0].opened_wall_ms;
+
+    VEC_EACH (&p->firings, const struct postmortem_firing, f) {
+        if (f->from_wall_ms < wall_ms && str_eq(f->site, site))
+            wall_ms = f->from_wall_ms;
+    }
+    return wall_ms;
+}
+
+static void add_outages_of_site(struct postmortem *p, const struct postmortem_event *v, size_t n)
+{
+    int64_t start_wall_ms = start_at_site(p, v->site);
+    size_t first = 0;
+
+    while (first < n && v[first].noticed_wall_ms < start_wall_ms)
+        first++;
+    if (first > 0 && str_eq_c(v[first - 1].what, SITE_UNREACHABLE))
+        first--;
+    for (size_t i = first; i < n; i++)
+        postmortem_add_event(p, v[i]);
+}
+
+void postmortem_add_outages(struct postmortem *p)
+{
+    struct postmortem_event *v = p->site_events.v;
+
+    if (p->site_events.n == 0)
+        return;
+    qsort(v, p->site_events.n, sizeof(*v), by_site_and_time);
+    for (size_t from = 0, to = 0; from < p->site_events.n; from = to) {
+        while (to < p->site_events.n && str_eq(v[to].site, v[from].site))
+            to++;
+        add_outages_of_site(p, v + from, to - from);
+    }
 }

@@ -146,8 +146,8 @@ void postmortem_arrange(struct postmortem *p, struct interval_zones zones)
     size_t kept = 0;
     int64_t pause_ms;
 
-    postmortem_add_ongoing_outages(p);
     postmortem_derive_firings(p);
+    postmortem_add_outages(p);
     collect_sites(p);
     VEC_EACH (&p->events, const struct postmortem_event, e) {
         if (is_relevant(p, e))

@@ -89,7 +89,7 @@ struct postmortem {
     struct {
         struct postmortem_event *v;
         size_t n, cap;
-    } events, earlier_site_events; /* The latter has each site's last event before the incidents. */
+    } events, site_events; /* The latter has the outages and reconnects in the history. */
     struct {
         struct postmortem_alert_state *v;
         size_t n, cap;
@@ -127,10 +127,11 @@ void postmortem_add_event(struct postmortem *p, struct postmortem_event e);
 void postmortem_add_state(struct postmortem *p, struct postmortem_alert_state s,
                           struct labels labels);
 void postmortem_add_gap(struct postmortem *p, const char *kind, struct str text);
-/* Adds the outages that were in progress when the first incident opened. */
-void postmortem_add_ongoing_outages(struct postmortem *p);
 /* Turns the alerts' states into events and firings. */
 void postmortem_derive_firings(struct postmortem *p);
+/* Adds each site's outages, unless they ended before both the first incident and the site's first
+ * firing. Call it after postmortem_derive_firings. */
+void postmortem_add_outages(struct postmortem *p);
 
 /* kinds.c */
 enum postmortem_kind postmortem_kind_of(struct str what);

@@ -103,14 +103,21 @@ def test_the_postmortem_dates_an_outage_at_the_last_contact(c, team, title):
     assert (datetime.fromisoformat(noticed) - datetime.fromisoformat(since)).total_seconds() > 29
 
 
-def test_the_postmortem_shows_an_earlier_outage_only_if_it_was_still_in_progress(c):
+def starting_now(name):
+    return alert(name, "critical", team="storage") | {"startsAt": datetime.now().astimezone().isoformat()}
+
+
+def test_the_postmortem_shows_an_earlier_outage_only_if_an_alert_fired_during_it(c):
     since = c.site("lon1")["unreachable_since"]
-    c.fire("lon1", alert("DuringOutage", "critical", team="storage"))
+    delayed = starting_now("ArrivedLate")
+    c.fire("lon1", starting_now("DuringOutage"))
     c.heal("lon1")
     during = wait_for_incident(c, "storage", "DuringOutage")
     wait_for("the end of the outage", PATIENCE_S, lambda: times_at_lon1(c, during, "site reachable"), every=1)
     assert times_at_lon1(c, during, "site unreachable")[:1] == [since]
-    c.fire("lon1", alert("AfterOutage", "critical", team="storage"))
+    c.fire("lon1", delayed, starting_now("AfterOutage"))
+    late = wait_for_incident(c, "storage", "ArrivedLate")
+    assert times_at_lon1(c, late, "site unreachable")[:1] == [since] and times_at_lon1(c, late, "site reachable")
     after = wait_for_incident(c, "storage", "AfterOutage")
     assert times_at_lon1(c, after, "alert firing")
     assert not times_at_lon1(c, after, "site unreachable") and not times_at_lon1(c, after, "site reachable")
