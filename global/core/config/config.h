@@ -51,7 +51,7 @@ enum target_kind {
     TARGET_RECEIVER, /* A fixed receiver. */
     TARGET_USER,
     TARGET_SCHEDULE, /* The person on call in a schedule when the step runs. */
-    TARGET_MEMBERS,  /* {team: members}. See policy_reach.h. */
+    TARGET_MEMBERS,  /* {team: members}. See team_members.h. */
     TARGET_PARENT /* {team: parent}, the targets of the first step of the parent team's policy. */
 };
 

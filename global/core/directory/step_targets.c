@@ -2,7 +2,7 @@
 
 #include "common/base/json/json_output.h"
 #include "global/core/config/local_time.h"
-#include "global/core/config/policy_reach.h"
+#include "global/core/config/team_members.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/paging/contact_validation.h"

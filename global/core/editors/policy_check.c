@@ -1,7 +1,7 @@
 #include "global/core/editors/policy_check.h"
 
 #include "common/core/roster/needed_contacts.h"
-#include "global/core/config/policy_reach.h"
+#include "global/core/config/team_members.h"
 
 bool receiver_works_without_user(const struct receiver *r)
 {

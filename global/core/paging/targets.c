@@ -7,6 +7,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/config/team_members.h"
 #include "global/core/incident/holder.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
