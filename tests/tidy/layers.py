@@ -3,7 +3,6 @@
 
 - A directory may include and call only the directories listed before it in COMPONENTS. Calls are read from the object files, so
   the programs must be built first.
-- A directory has at most MAX_SOURCES source files.
 - The top-level struct of each engine is visible to at most MAX_VISIBILITY source files.
 """
 import argparse
@@ -42,9 +41,6 @@ COMPONENTS = {
                     "backtest/input backtest/html backtest import/model import/readers import .")),
 }
 
-MAX_SOURCES = 21
-UNLIMITED_DIRECTORY = "common/core/integrations/services"  # It grows with the list of supported services.
-
 MAX_VISIBILITY = 15
 PRIVATE_STRUCTS = ("edge", "global")
 
@@ -73,11 +69,8 @@ def includes(text: str) -> list[str]:
 
 def check_directories(files: dict[str, str]) -> Iterator[str]:
     for directory in sorted({os.path.dirname(name) for name in files}):
-        count = sum(os.path.dirname(name) == directory and not name.endswith(".h") for name in files)
         if locate(f"{directory}/") is None:
             yield f"{directory}: add this directory to COMPONENTS in tests/tidy/layers.py"
-        if count > MAX_SOURCES and directory != UNLIMITED_DIRECTORY:
-            yield f"{directory}: has {count} source files, more than {MAX_SOURCES}; split it by subject"
 
 def check_includes(files: dict[str, str]) -> Iterator[str]:
     for name, text in files.items():

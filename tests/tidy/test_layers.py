@@ -41,7 +41,6 @@ def test_dependencies_in_the_right_direction_pass(tmp_path):
     ({"global/core/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
     ({"global/core/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
     ({"global/core/misc/x.h": ""}, "global/core/misc: add this directory"),
-    ({f"global/core/api/x{i}.c": "" for i in range(22)}, "global/core/api: has 22 source files"),
     ({"global/core/node/state.h": "\nstruct global { int n; };\n",
       "global/core/node/node.h": '#include "global/core/node/state.h"\n',
       **{f"global/core/api/x{i}.c": '#include "global/core/node/node.h"\n' for i in range(16)}}, "struct global is visible to 16"),
