@@ -9,7 +9,7 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/node/stored_versions.h"
+#include "global/core/cluster/node/stored_versions.h"
 #include "global/io/config_loader.h"
 #include "global/single_node_key.h"
 

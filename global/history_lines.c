@@ -6,7 +6,7 @@
 #include "common/base/map.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
-#include "global/core/node/rows.h"
+#include "global/core/cluster/node/rows.h"
 
 #define INCIDENT_ID_N 24
 #define WHAT_MAX 32

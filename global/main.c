@@ -8,7 +8,7 @@
 #include "common/io/sys/zoneinfo.h"
 #include "global/config_reload.h"
 #include "global/core/api/routes.h"
-#include "global/core/delegation/config_tree.h"
+#include "global/core/config/delegation/config_tree.h"
 #include "global/core/global.h"
 #include "global/history_lines.h"
 #include "global/io/postgres_export.h"

@@ -4,10 +4,10 @@
 #include "common/core/api/response.h"
 #include "common/io/history/db.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/postmortem/postmortem.h"
-#include "global/core/report/records.h"
-#include "global/core/report/response.h"
-#include "global/core/report/summarize.h"
+#include "global/core/views/postmortem/postmortem.h"
+#include "global/core/views/report/records.h"
+#include "global/core/views/report/response.h"
+#include "global/core/views/report/summarize.h"
 #include "global/summary_feed.h"
 
 #include <errno.h>

@@ -6,8 +6,8 @@
 #include "common/base/vec.h"
 #include "common/io/history/db.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/report/summarize.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/views/report/summarize.h"
 
 #include <stdatomic.h>
 

@@ -33,7 +33,7 @@ target_link_libraries(test_lib PUBLIC base PkgConfig::CMOCKA)
 add_library(store_test_lib STATIC lib/test_client.c lib/crash_vfs.c lib/store_bench.c)
 target_link_libraries(store_test_lib PUBLIC test_lib io)
 
-# tests/unit/global/paging/test_pages.c becomes the program and the test unit_global_paging_test_pages. The target unit_global
+# tests/unit/global/incidents/paging/test_pages.c becomes the program and the test unit_global_incidents_paging_test_pages. The target unit_global
 # builds all tests below tests/unit/global, and unit_tests builds every unit test.
 function(tocsin_unit_tests directory)
     add_custom_target(unit_${directory})
@@ -59,7 +59,7 @@ tocsin_unit_tests(base base)
 tocsin_unit_tests(core core)
 tocsin_unit_tests(edge edge_core)
 tocsin_unit_tests(global global_core)
-target_link_libraries(unit_global_sharing_test_snapshots PRIVATE edge_core)
+target_link_libraries(unit_global_views_sharing_test_snapshots PRIVATE edge_core)
 tocsin_unit_tests(io store_test_lib)
 tocsin_unit_tests(global_io global_io)
 target_sources(unit_global_io_test_history_lines PRIVATE ${CMAKE_SOURCE_DIR}/global/history_lines.c)

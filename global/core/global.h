@@ -10,7 +10,7 @@
  * HTTP while the engine's output has `keep_http` set. */
 #pragma once
 
-#include "global/core/node/options.h"
+#include "global/core/cluster/node/options.h"
 
 /* Creates the engine. Free it with engine_free. */
 struct engine *global_new(const struct global_options *options);

@@ -2,10 +2,10 @@
 
 #include "common/core/monitoring/retest.h"
 #include "common/core/sms/responses.h"
+#include "global/core/health/status/test_page.h"
+#include "global/core/incidents/paging/followups.h"
+#include "global/core/incidents/paging/pages.h"
 #include "global/core/oncall/user_notices.h"
-#include "global/core/paging/followups.h"
-#include "global/core/paging/pages.h"
-#include "global/core/status/test_page.h"
 
 const struct outbox_kind *const global_message_kinds[] = {
     &page_kind,         /* Asks a person to acknowledge an incident. */

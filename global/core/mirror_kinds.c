@@ -1,15 +1,15 @@
 #include "global/core/mirror_kinds.h"
 
-#include "global/core/access/sessions.h"
-#include "global/core/handover/daily_receipts.h"
-#include "global/core/incident/action_log.h"
-#include "global/core/incident/timeline_mirror.h"
-#include "global/core/lifecycle/incident_mirror.h"
+#include "global/core/api/access/sessions.h"
+#include "global/core/cluster/replication/file_hashes.h"
+#include "global/core/cluster/replication/node_status.h"
+#include "global/core/incidents/handover/daily_receipts.h"
+#include "global/core/incidents/lifecycle/incident_mirror.h"
+#include "global/core/incidents/paging/phone_events_mirror.h"
+#include "global/core/incidents/record/action_log.h"
+#include "global/core/incidents/record/timeline_mirror.h"
+#include "global/core/incidents/silences/silences.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/paging/phone_events_mirror.h"
-#include "global/core/replication/file_hashes.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/silences/silences.h"
 
 /* The `start` and `step` callbacks of the kinds run in this order. A mirror belongs to the first
  * kind that matches its name. docs/formats/federation.md specifies the mirror bodies. */

@@ -1,13 +1,13 @@
 #include "global/core/shutdown.h"
 
-#include "global/core/federation/mirror_exchange.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/incident/multisite_throttle.h"
-#include "global/core/node/state.h"
-#include "global/core/paging/pages.h"
-#include "global/core/replication/mirrors.h"
-#include "global/core/sites/paging_duty_lease.h"
-#include "global/core/sites/stream_site_tables.h"
+#include "global/core/api/federation/mirror_exchange.h"
+#include "global/core/cluster/node/state.h"
+#include "global/core/cluster/replication/mirrors.h"
+#include "global/core/cluster/sites/paging_duty_lease.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
+#include "global/core/incidents/paging/pages.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/multisite_throttle.h"
 
 #define RECHECK_MS 20
 

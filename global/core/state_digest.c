@@ -1,11 +1,11 @@
 #include "global/core/state_digest.h"
 
-#include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/replication/mirror_body.h"
-#include "global/core/replication/mirrors.h"
-#include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_site_tables.h"
+#include "global/core/cluster/replication/mirror_body.h"
+#include "global/core/cluster/replication/mirrors.h"
+#include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/incident_table.h"
 
 static uint64_t incident_digest(const struct global *g)
 {

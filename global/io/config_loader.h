@@ -2,7 +2,7 @@
  * tocsinctl both use it. It touches no shared state, so it can run on any thread. */
 #pragma once
 
-#include "global/core/delegation/config_tree.h"
+#include "global/core/config/delegation/config_tree.h"
 
 struct file_digests;
 struct stamped_files;

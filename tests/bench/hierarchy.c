@@ -1,12 +1,12 @@
 #include "tests/bench/hierarchy.h"
 #include "global/core/global.h"
-#include "global/core/incident/incident_table.h"
+#include "global/core/incidents/record/incident_table.h"
 
 #include "common/base/json/json.h"
-#include "global/core/incident/incident.h"
-#include "global/core/node/node.h"
-#include "global/core/node/state.h"
-#include "global/core/replication/mirror_codec.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/state.h"
+#include "global/core/cluster/replication/mirror_codec.h"
+#include "global/core/incidents/record/incident.h"
 #include "tests/bench/virtual_node.h"
 
 #define ROWS_MAX 50    /* Maximum rows per batch. */

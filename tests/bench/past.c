@@ -7,8 +7,8 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/services/sms_code.h"
 #include "common/core/integrations/services/sms_gateway.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/node/state.h"
+#include "global/core/cluster/node/state.h"
+#include "global/core/incidents/record/incident_table.h"
 #include "tests/bench/virtual_node.h"
 
 #include <stdio.h>

@@ -14,12 +14,12 @@
  * With --idle, there are no alerts, and the program extrapolates a day's traffic from one ordinary
  * minute and the minute around midnight. With --rosters, each site has a roster with a daily
  * rotation of eight users. */
+#include "global/core/cluster/node/rejected_requests.h"
+#include "global/core/cluster/replication/mirrors.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/node/rejected_requests.h"
-#include "global/core/replication/mirrors.h"
-#include "global/core/sites/reported_alerts.h"
+#include "global/core/incidents/record/incident_table.h"
 #include "tests/bench/scale_net.h"
 
 #include "common/base/buf.h"
@@ -28,7 +28,7 @@
 #include "edge/core/roster/stored_roster.h"
 #include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/uplink.h"
-#include "global/core/node/node.h"
+#include "global/core/cluster/node/node.h"
 
 #include <malloc.h>
 #include <stdio.h>

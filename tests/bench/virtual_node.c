@@ -1,10 +1,10 @@
 #include "tests/bench/virtual_node.h"
 
 #include "common/base/vec.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/node/node.h"
+#include "global/core/incidents/record/incident_table.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -5,7 +5,7 @@
 #include "common/base/json/json.h"
 #include "common/core/integrations/buttons.h"
 #include "common/core/integrations/services/pushover.h"
-#include "global/core/webhooks/chat_payloads.h"
+#include "global/core/api/webhooks/chat_payloads.h"
 
 static void check_press(const struct chat_press *press, struct str answer)
 {

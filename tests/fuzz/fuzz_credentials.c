@@ -4,7 +4,7 @@
 
 #include "common/core/access/cookies.h"
 #include "common/core/access/logouts.h"
-#include "global/core/access/id_token.h"
+#include "global/core/api/access/id_token.h"
 
 #include <openssl/err.h>
 

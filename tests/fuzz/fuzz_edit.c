@@ -2,8 +2,8 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "global/core/edits/edit_record.h"
-#include "global/core/overlay/conflicts.h"
+#include "global/core/config/edit_overlay/conflicts.h"
+#include "global/core/oncall/edit_store/edit_record.h"
 
 static const char file[] =
     "editing: {users: true, schedules: true, teams: true}\n"

@@ -4,8 +4,8 @@
 
 #include "common/base/err.h"
 #include "common/core/model/cert_identity.h"
-#include "global/core/replication/cluster_message.h"
-#include "global/core/replication/mirror_codec.h"
+#include "global/core/cluster/replication/cluster_message.h"
+#include "global/core/cluster/replication/mirror_codec.h"
 
 static void check_bounds(const struct cluster_message *w)
 {

@@ -3,7 +3,7 @@
 
 #include "common/base/utf8.h"
 #include "global/core/config/manual_labels.h"
-#include "global/core/incident/manual_request.h"
+#include "global/core/incidents/record/manual_request.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -2,7 +2,7 @@
  * after it has been written again. */
 #include "tests/fuzz/fuzz.h"
 
-#include "global/core/federation/relay_message.h"
+#include "global/core/api/federation/relay_message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,6 +1,6 @@
 /* Fuzzes the reader of history entries for reports, and the calculation that follows it. */
-#include "global/core/report/records.h"
-#include "global/core/report/response.h"
+#include "global/core/views/report/records.h"
+#include "global/core/views/report/response.h"
 
 #include "tests/fuzz/fuzz.h"
 

@@ -4,7 +4,7 @@
 
 #include "common/base/json/json.h"
 #include "common/io/websocket/websocket_codec.h"
-#include "global/core/webhooks/chat_payloads.h"
+#include "global/core/api/webhooks/chat_payloads.h"
 
 /* The example in RFC 6455 §1.3. */
 #define NONCE "the sample nonce"

@@ -2,7 +2,7 @@
  * record must come out of the table unchanged. */
 #include "tests/fuzz/fuzz.h"
 
-#include "global/core/sites/edge_snapshot.h"
+#include "global/core/cluster/sites/edge_snapshot.h"
 
 static void check_round_trip(struct edge_snapshot *s, const struct snapshot_record *r)
 {

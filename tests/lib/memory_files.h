@@ -2,7 +2,7 @@
  * global node does. */
 #pragma once
 
-#include "global/core/delegation/config_tree.h"
+#include "global/core/config/delegation/config_tree.h"
 
 #include "common/base/confined_path.h"
 

@@ -3,7 +3,7 @@
 
 #include "common/base/json/json.h"
 #include "edge/core/node/rows.h"
-#include "global/core/node/rows.h"
+#include "global/core/cluster/node/rows.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -27,10 +27,14 @@ COMPONENTS = {
                     "route config alerts group notify monitoring api api/overview sms access web")),
     "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby handback drill relay standby_api health senders "
                            "sender_alerts sharing api .")),
-    "global/core": (SHARED, ("config/settings config delegation overlay node sites replication oncall comparison edits silences "
-                             "incident firings paging inhibition rosters "
-                             "handover lifecycle causes standby health status sharing federation webhooks preview report listing "
-                             "directory access postmortem profiles schedules editors edits_api api .")),
+    "global/core": (SHARED, ("config/settings config config/delegation config/edit_overlay "
+                             "cluster/node cluster/sites cluster/replication "
+                             "oncall oncall/comparison oncall/edit_store oncall/rosters "
+                             "incidents/silences incidents/record incidents/firings incidents/paging incidents/inhibition "
+                             "incidents/handover incidents/lifecycle incidents/causes incidents/standby "
+                             "health health/status "
+                             "views/sharing views/simulation views/report views/incidents views/organization views/postmortem "
+                             "api/access api/federation api/webhooks api/profiles api/schedules api/edits api .")),
     "common/io": (SHARED, "sys tls store history server client websocket cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),

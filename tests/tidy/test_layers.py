@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 GOOD = {
-    "global/core/sites/site_liveness.h": "int sites_count(void);\n",
-    "global/core/sites/site_liveness.c": "int sites_count(void) { return 1; }\n",
-    "global/core/paging/pages.h": "int pages_count(void);\n",
-    "global/core/paging/pages.c": '#include "global/core/sites/site_liveness.h"\nint pages_count(void) { return sites_count(); }\n',
+    "global/core/cluster/sites/site_liveness.h": "int sites_count(void);\n",
+    "global/core/cluster/sites/site_liveness.c": "int sites_count(void) { return 1; }\n",
+    "global/core/incidents/paging/pages.h": "int pages_count(void);\n",
+    "global/core/incidents/paging/pages.c": '#include "global/core/cluster/sites/site_liveness.h"\nint pages_count(void) { return sites_count(); }\n',
     "common/io/sys/loop.h": "",
 }
 
@@ -35,15 +35,15 @@ def test_dependencies_in_the_right_direction_pass(tmp_path):
 
 
 @pytest.mark.parametrize("added, message", [
-    ({"global/core/sites/x.h": '#include "global/core/paging/pages.h"\n'}, "x.h: must not include global/core/paging/pages.h"),
+    ({"global/core/sites/x.h": '#include "global/core/incidents/paging/pages.h"\n'}, "x.h: must not include global/core/incidents/paging/pages.h"),
     ({"global/core/sites/x.h": '#include "common/io/sys/loop.h"\n'}, "x.h: must not include common/io/sys/loop.h"),
-    ({"edge/core/x.h": '#include "global/core/sites/site_liveness.h"\n'}, "x.h: must not include global/core/sites/site_liveness.h"),
+    ({"edge/core/x.h": '#include "global/core/cluster/sites/site_liveness.h"\n'}, "x.h: must not include global/core/cluster/sites/site_liveness.h"),
     ({"global/core/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
     ({"global/core/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
     ({"global/core/misc/x.h": ""}, "global/core/misc: add this directory"),
-    ({"global/core/node/state.h": "\nstruct global { int n; };\n",
-      "global/core/node/node.h": '#include "global/core/node/state.h"\n',
-      **{f"global/core/api/x{i}.c": '#include "global/core/node/node.h"\n' for i in range(16)}}, "struct global is visible to 16"),
+    ({"global/core/cluster/node/state.h": "\nstruct global { int n; };\n",
+      "global/core/cluster/node/node.h": '#include "global/core/cluster/node/state.h"\n',
+      **{f"global/core/api/x{i}.c": '#include "global/core/cluster/node/node.h"\n' for i in range(16)}}, "struct global is visible to 16"),
 ])
 def test_violation_is_reported(tmp_path, added, message):
     result = run_check(tmp_path, GOOD | added)

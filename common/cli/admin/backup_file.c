@@ -8,7 +8,7 @@
 #include "common/io/sys/checksummed_tar.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
-#include "global/core/node/rows.h"
+#include "global/core/cluster/node/rows.h"
 
 #include <dirent.h>
 #include <libgen.h>

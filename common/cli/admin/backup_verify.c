@@ -10,7 +10,7 @@
 #include "common/io/sys/clock_and_entropy.h"
 #include "edge/core/alerts/offline_alert_reader.h"
 #include "edge/core/node/rows.h"
-#include "global/core/node/rows.h"
+#include "global/core/cluster/node/rows.h"
 
 #include <stdio.h>
 #include <sys/stat.h>

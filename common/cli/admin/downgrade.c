@@ -9,8 +9,8 @@
 #include "common/io/sys/files.h"
 #include "edge/core/alerts/offline_alert_reader.h"
 #include "edge/core/node/rows.h"
-#include "global/core/edits/edit_record.h"
-#include "global/core/node/rows.h"
+#include "global/core/cluster/node/rows.h"
+#include "global/core/oncall/edit_store/edit_record.h"
 
 #include <stdio.h>
 #include <unistd.h>

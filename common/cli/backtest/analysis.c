@@ -5,9 +5,9 @@
 #include "common/core/api/alert_truncate.h"
 #include "edge/core/alerts/forward_selection.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/paging/answers.h"
-#include "global/core/preview/dry_run.h"
-#include "global/core/report/wake_ups.h"
+#include "global/core/incidents/paging/answers.h"
+#include "global/core/views/report/wake_ups.h"
+#include "global/core/views/simulation/dry_run.h"
 
 struct watched_alert {
     uint64_t fp;

@@ -10,12 +10,12 @@
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/incident/incident.h"
-#include "global/core/incident/urgency.h"
-#include "global/core/inhibition/inhibition.h"
-#include "global/core/inhibition/rule_index.h"
+#include "global/core/incidents/inhibition/inhibition.h"
+#include "global/core/incidents/inhibition/rule_index.h"
+#include "global/core/incidents/paging/pages.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/urgency.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/paging/pages.h"
 
 const char *cause_kind_name(enum cause_kind kind)
 {

@@ -3,7 +3,7 @@
 #include "common/base/arrays.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
-#include "global/core/incident/incident.h"
+#include "global/core/incidents/record/incident.h"
 
 struct finding *findings_get(struct arena *a, struct findings *list, struct finding key)
 {

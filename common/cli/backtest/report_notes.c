@@ -1,7 +1,7 @@
 #include "common/base/vec.h"
 #include "common/cli/backtest/report.h"
 #include "common/cli/lib/time_args.h"
-#include "global/core/report/wake_ups.h"
+#include "global/core/views/report/wake_ups.h"
 
 #define STATED_GAPS_MAX 10
 

@@ -5,8 +5,8 @@
 #include "common/cli/plan/progress.h"
 #include "edge/core/dry_run.h"
 #include "global/core/global.h"
-#include "global/core/incident/incident.h"
-#include "global/core/preview/dry_run.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/views/simulation/dry_run.h"
 
 #define POST_BYTES MIB(1) /* Further changes at the same time go into another request. */
 

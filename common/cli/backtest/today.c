@@ -3,7 +3,7 @@
 #include "common/base/hash.h"
 #include "common/cli/lib/time_args.h"
 #include "edge/core/dry_run_groups.h"
-#include "global/core/report/wake_ups.h"
+#include "global/core/views/report/wake_ups.h"
 
 void today_init(struct today *t, const struct backtest *b, const struct id_map *alerts_by_key)
 {

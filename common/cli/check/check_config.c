@@ -19,7 +19,7 @@
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
 #include "edge/core/config/federation_load.h"
-#include "global/core/delegation/config_tree.h"
+#include "global/core/config/delegation/config_tree.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -10,8 +10,8 @@
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/roster/needed_contacts.h"
 #include "global/core/config/config.h"
-#include "global/core/delegation/roster_scope.h"
-#include "global/core/paging/contact_validation.h"
+#include "global/core/config/roster_scope.h"
+#include "global/core/incidents/paging/contact_validation.h"
 
 struct check {
     const struct person *person;

@@ -13,7 +13,7 @@
 #include "common/io/sys/template_files.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/oncall_coverage_check.h"
-#include "global/core/delegation/roster_scope.h"
+#include "global/core/config/roster_scope.h"
 #include "global/io/config_loader.h"
 
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #include "common/io/cluster/transport_tls.h"
 #include "common/io/server/web_config_parse.h"
 #include "edge/core/config/federation_load.h"
-#include "global/core/delegation/config_tree.h"
+#include "global/core/config/delegation/config_tree.h"
 
 #define AS_ARGUMENT "; pass it to tocsinctl check-config as an argument, without an option"
 

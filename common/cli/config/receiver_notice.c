@@ -7,8 +7,8 @@
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/config/config.h"
 #include "edge/core/standby/pages.h"
-#include "global/core/incident/grouping.h"
-#include "global/core/incident/incident.h"
+#include "global/core/incidents/record/grouping.h"
+#include "global/core/incidents/record/incident.h"
 
 #include <errno.h>
 

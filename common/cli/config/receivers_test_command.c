@@ -16,7 +16,7 @@
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "global/core/paging/contact_validation.h"
+#include "global/core/incidents/paging/contact_validation.h"
 
 #include <stdio.h>
 #include <unistd.h>

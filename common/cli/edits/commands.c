@@ -6,8 +6,8 @@
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/text_input.h"
+#include "global/core/config/edit_overlay/edit.h"
 #include "global/core/config/written_value.h"
-#include "global/core/overlay/edit.h"
 
 #define EDITS_PATH "/api/v1/edits"
 #define HELP_SETTINGS \

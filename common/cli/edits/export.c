@@ -5,7 +5,7 @@
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml_value.h"
 #include "common/cli/lib/command_framework.h"
-#include "global/core/overlay/edit.h"
+#include "global/core/config/edit_overlay/edit.h"
 
 /* ---- values ---- */
 

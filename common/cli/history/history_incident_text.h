@@ -2,7 +2,7 @@
  * from an incident's timeline, which both store them as codes such as "told" or "ack_ended". */
 #pragma once
 
-#include "global/core/listing/event_text.h"
+#include "global/core/views/incidents/event_text.h"
 
 struct json_object;
 

@@ -5,7 +5,7 @@
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/report/csv.h"
+#include "global/core/views/report/csv.h"
 
 #include <errno.h>
 

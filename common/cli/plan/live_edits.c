@@ -2,7 +2,7 @@
 
 #include "common/base/json/json_output.h"
 #include "common/cli/plan/live_state.h"
-#include "global/core/overlay/conflicts.h"
+#include "global/core/config/edit_overlay/conflicts.h"
 
 static int read_edits(const struct cli_http *h, struct edit_list *ret, struct err *err)
 {

@@ -8,9 +8,9 @@
 #include "common/cli/lib/time_args.h"
 #include "common/core/model/labels_json.h"
 #include "common/core/model/matcher_contradictions.h"
-#include "global/core/incident/incident.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/silences/silence_teams.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/system_alert.h"
+#include "global/core/incidents/silences/silence_teams.h"
 
 /* Sends a request and returns the list under `key`, which is borrowed from the response. */
 static int get_list(const struct cli_http *h, const char *path, const char *key,

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/cli/lib/http_client.h"
-#include "global/core/comparison/comparison.h"
+#include "global/core/oncall/comparison/comparison.h"
 
 struct override_vec {
     struct override *v;

@@ -1,7 +1,7 @@
 /* Prints the findings of "tocsinctl plan" as text, Markdown or JSON. */
 #pragma once
 
-#include "global/core/comparison/report.h"
+#include "global/core/oncall/comparison/report.h"
 
 enum report_format { REPORT_TEXT, REPORT_MARKDOWN, REPORT_JSON };
 

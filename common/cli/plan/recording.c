@@ -6,7 +6,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/cert_identity.h"
 #include "common/core/model/labels_json.h"
-#include "global/core/sites/reported_alerts.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 
 struct entry { /* The fields of a history entry. */
     struct str what, incident, site, user, cause, to, team;

@@ -4,7 +4,7 @@
 #include "common/base/vec.h"
 #include "global/core/config/local_time.h"
 #include "global/core/global.h"
-#include "global/core/preview/dry_run.h"
+#include "global/core/views/simulation/dry_run.h"
 
 /* Events are referred to by their index plus one, so that 0 means none. */
 struct run {

@@ -3,9 +3,9 @@
 
 #include "common/cli/plan/progress.h"
 #include "common/cli/plan/recording.h"
-#include "global/core/comparison/comparison.h"
-#include "global/core/incident/incident.h"
-#include "global/core/report/wake_ups.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/oncall/comparison/comparison.h"
+#include "global/core/views/report/wake_ups.h"
 
 struct replay {
     const struct comparison *comparison;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/core/schema/diagnostics.h"
-#include "global/core/preview/simulation.h"
+#include "global/core/views/simulation/simulation.h"
 
 #define SCENARIOS_MAX 10000
 #define SCENARIO_PAGES_MAX 1000

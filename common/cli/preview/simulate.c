@@ -11,7 +11,7 @@
 #include "common/io/sys/clock_and_entropy.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
-#include "global/core/preview/simulation.h"
+#include "global/core/views/simulation/simulation.h"
 
 #include <errno.h>
 

@@ -5,7 +5,7 @@
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/time_args.h"
-#include "global/core/preview/simulation.h"
+#include "global/core/views/simulation/simulation.h"
 
 static struct json_object *member(struct json_object *o, const char *key)
 {

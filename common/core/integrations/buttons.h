@@ -1,5 +1,5 @@
 /* Defines the buttons of a page, and the data that a chat service sends back for a press. Global
- * nodes handle the presses (global/core/webhooks/button_press.h). */
+ * nodes handle the presses (global/core/api/webhooks/button_press.h). */
 #pragma once
 
 #include "common/core/integrations/integration.h"

@@ -66,7 +66,7 @@ const EVENTS = {
 // The API names these settings as the user when they cause an action.
 const AUTOMATIC_ACTORS = ["ack_timeout", "attachment", "outage_alarm", "reload", "reopen_window", "snooze"];
 
-// tocsinctl uses the same texts (global/core/listing/event_text.c).
+// tocsinctl uses the same texts (global/core/views/incidents/event_text.c).
 const PAGE_REASONS = {
   step: "escalation step",
   ack_ended: "the acknowledgement or snooze ended",

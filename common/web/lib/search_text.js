@@ -1,4 +1,4 @@
-// Searches names in the browser. global/core/directory/people_api.c ignores the same differences.
+// Searches names in the browser. global/core/views/organization/people_api.c ignores the same differences.
 
 /** Letters that Unicode does not decompose into a base letter and an accent. */
 const PLAIN = new Map([["ł", "l"], ["ø", "o"], ["đ", "d"], ["ı", "i"], ["ß", "ss"], ["æ", "ae"], ["œ", "oe"]]);

@@ -97,7 +97,7 @@ struct spool_row {
  *
  * Rows of kinds other than "episode" use the same fields. For them, `fp` identifies the subject
  * (hashed together with the kind), and `firing` means that the condition is true. Each kind also
- * needs an entry in the table in global/core/federation/ingest.c. A global node that does not
+ * needs an entry in the table in global/core/api/federation/ingest.c. A global node that does not
  * support a kind is sent voids instead, and receives the rows once it does support it. */
 struct spool_change {
     struct str kind; /* consists of a-z and _; empty means "episode" */

@@ -33,7 +33,7 @@ extern const struct outbox_kind standby_followup_kind;
 void standby_followups_restore(struct standby *s, const struct row_op *row, struct now now);
 /* Makes a new page continue an earlier page of the incident, if the service is still escalating
  * that page. In that case, fills in `key`, `address` and `repeats_open` in *ret (see
- * global/core/paging/open_service_pages.h). */
+ * global/core/incidents/paging/open_service_pages.h). */
 void standby_followups_continue_page(const struct standby_incident *i,
                                      const struct standby_recipient *r,
                                      const struct receiver_integration *to, struct now now,

@@ -1,23 +1,23 @@
 /* Validates requests for incident actions and applies them. The response is 200 once the paging
  * node has also received the action, or 202 if the action is still in transit. */
 #include "global/core/api/actions_api.h"
-#include "global/core/access/sessions.h"
+#include "global/core/api/access/sessions.h"
 
 #include "common/base/json/json_fields.h"
 #include "common/core/model/incident_actions.h"
-#include "global/core/access/authorize.h"
+#include "global/core/api/access/authorize.h"
 #include "global/core/api/reassign_warning.h"
 #include "global/core/api/response.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
-#include "global/core/firings/ack_links.h"
-#include "global/core/incident/action_log.h"
-#include "global/core/incident/incident.h"
-#include "global/core/lifecycle/requests.h"
-#include "global/core/lifecycle/write_confirmation.h"
-#include "global/core/node/node.h"
-#include "global/core/paging/targets.h"
-#include "global/core/sites/stream_site_tables.h"
+#include "global/core/incidents/lifecycle/requests.h"
+#include "global/core/incidents/lifecycle/write_confirmation.h"
+#include "global/core/incidents/paging/ack_links.h"
+#include "global/core/incidents/paging/targets.h"
+#include "global/core/incidents/record/action_log.h"
+#include "global/core/incidents/record/incident.h"
 
 /* Parses the comment in the request body into ret->text. See request_read_comment. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,

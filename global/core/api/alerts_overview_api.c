@@ -4,15 +4,15 @@
 #include "common/base/json/json_output.h"
 #include "common/core/api/etag.h"
 #include "common/core/api/overview/overview.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/holder.h"
-#include "global/core/incident/incident.h"
-#include "global/core/node/node.h"
-#include "global/core/sharing/local_alerts.h"
-#include "global/core/sharing/receive.h"
-#include "global/core/silences/silences.h"
-#include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/stream_site_tables.h"
+#include "global/core/incidents/record/holder.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/silences/silences.h"
+#include "global/core/views/sharing/local_alerts.h"
+#include "global/core/views/sharing/receive.h"
 
 struct alerts_view {
     struct overviews *overviews; /* NULL until the first request. */

@@ -3,12 +3,12 @@
 #include "common/base/json/json_output.h"
 #include "common/core/api/api_v2_common.h"
 #include "common/core/api/http_params.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/holder.h"
-#include "global/core/incident/incident.h"
-#include "global/core/node/node.h"
-#include "global/core/silences/silences.h"
-#include "global/core/sites/reported_alerts.h"
+#include "global/core/incidents/record/holder.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/silences/silences.h"
 
 #define SLICE_BYTES KIB(192)
 #define SLICE_REPORTS_MAX 2000 /* Maximum number of reports examined for one slice. */

@@ -4,14 +4,14 @@
 #include "common/core/api/response.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/routes.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/incident/page_gate.h"
-#include "global/core/incident/standing.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/node/node.h"
-#include "global/core/sites/reported_alerts.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/page_gate.h"
+#include "global/core/incidents/record/standing.h"
+#include "global/core/incidents/record/system_alert.h"
 
 struct bulk_actions {
     TAILQ_HEAD(, bulk_request) list;

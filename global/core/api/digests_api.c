@@ -6,12 +6,12 @@
 #include "global/core/api/incident_response.h"
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/response.h"
-#include "global/core/firings/ack_links.h"
-#include "global/core/firings/digest_members.h"
-#include "global/core/incident/incident.h"
-#include "global/core/lifecycle/acknowledge.h"
-#include "global/core/listing/incident_list.h"
-#include "global/core/status/site_contact.h"
+#include "global/core/health/status/site_contact.h"
+#include "global/core/incidents/lifecycle/acknowledge.h"
+#include "global/core/incidents/paging/ack_links.h"
+#include "global/core/incidents/record/digest_members.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/views/incidents/incident_list.h"
 
 #define PREFIX "/api/v1/digests/"
 

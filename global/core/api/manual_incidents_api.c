@@ -2,15 +2,15 @@
 
 #include "common/core/api/response.h"
 #include "global/core/api/incident_response.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/node_status.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
-#include "global/core/incident/manual_request.h"
-#include "global/core/lifecycle/manual_incidents.h"
-#include "global/core/lifecycle/requests.h"
-#include "global/core/lifecycle/write_confirmation.h"
-#include "global/core/node/node.h"
-#include "global/core/paging/targets.h"
-#include "global/core/replication/node_status.h"
+#include "global/core/incidents/lifecycle/manual_incidents.h"
+#include "global/core/incidents/lifecycle/requests.h"
+#include "global/core/incidents/lifecycle/write_confirmation.h"
+#include "global/core/incidents/paging/targets.h"
+#include "global/core/incidents/record/manual_request.h"
 
 /* ---- Responses ---- */
 

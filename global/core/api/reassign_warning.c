@@ -1,13 +1,13 @@
 #include "global/core/api/reassign_warning.h"
 
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/action_log.h"
-#include "global/core/incident/holder.h"
-#include "global/core/incident/incident.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/node/node.h"
-#include "global/core/silences/silences.h"
-#include "global/core/sites/reported_alerts.h"
+#include "global/core/incidents/record/action_log.h"
+#include "global/core/incidents/record/holder.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/system_alert.h"
+#include "global/core/incidents/silences/silences.h"
 
 #define NAMED_MAX 5
 

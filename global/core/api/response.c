@@ -1,10 +1,10 @@
 #include "global/core/api/response.h"
 
 #include "common/core/engine/engine.h"
-#include "global/core/access/authorize.h"
+#include "global/core/api/access/authorize.h"
 #include "global/core/api/routes.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
-#include "global/core/node/node.h"
 
 void response_put_globals(struct json_writer *w, const struct global *g)
 {

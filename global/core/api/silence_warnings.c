@@ -1,17 +1,17 @@
 #include "global/core/api/silence_warnings.h"
 
 #include "common/core/monitoring/silence_reach.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/cluster/sites/site_liveness.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
-#include "global/core/incident/incident.h"
-#include "global/core/inhibition/inhibition.h"
-#include "global/core/node/node.h"
-#include "global/core/sharing/local_alerts.h"
-#include "global/core/sharing/site_union.h"
-#include "global/core/silences/silence_teams.h"
-#include "global/core/sites/reported_alerts.h"
-#include "global/core/sites/site_liveness.h"
-#include "global/core/sites/stream_site_tables.h"
+#include "global/core/incidents/inhibition/inhibition.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/silences/silence_teams.h"
+#include "global/core/views/sharing/local_alerts.h"
+#include "global/core/views/sharing/site_union.h"
 
 #define SITES_NAMED_MAX 20
 /* The current inhibitions say little about a silence that starts later than this. */

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "common/core/schema/schema.h"
-#include "global/core/silences/silences.h"
+#include "global/core/incidents/silences/silences.h"
 
 struct engine_request;
 struct global;

@@ -2,17 +2,17 @@
 
 #include "common/core/api/http_params.h"
 #include "common/core/api/response.h"
+#include "global/core/cluster/node/events.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/pending_writes.h"
+#include "global/core/cluster/replication/mirrors.h"
+#include "global/core/cluster/sites/site_liveness.h"
+#include "global/core/cluster/sites/stream_eviction.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/health/system_incidents.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/node/events.h"
-#include "global/core/node/node.h"
-#include "global/core/node/pending_writes.h"
-#include "global/core/replication/mirrors.h"
-#include "global/core/sites/site_liveness.h"
-#include "global/core/sites/stream_eviction.h"
-#include "global/core/sites/stream_site_tables.h"
-#include "global/core/standby/journal.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/standby/journal.h"
 
 static void forget_site(struct global *g, struct site *site, struct out *out)
 {

@@ -2,18 +2,18 @@
 
 #include "common/core/api/api_v2_common.h"
 #include "global/core/api/response.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/cluster.h"
+#include "global/core/cluster/replication/file_hashes.h"
+#include "global/core/cluster/replication/node_status.h"
+#include "global/core/cluster/sites/paging_duty_lease.h"
+#include "global/core/cluster/sites/site_liveness.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/health/file_alarms.h"
-#include "global/core/node/node.h"
-#include "global/core/replication/cluster.h"
-#include "global/core/replication/file_hashes.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/sharing/site_summary.h"
-#include "global/core/sites/paging_duty_lease.h"
-#include "global/core/sites/site_liveness.h"
-#include "global/core/sites/stream_site_tables.h"
-#include "global/core/standby/journal.h"
-#include "global/core/status/site_contact.h"
+#include "global/core/health/status/site_contact.h"
+#include "global/core/incidents/standby/journal.h"
+#include "global/core/views/sharing/site_summary.h"
 
 #define UNREACHABLE_NAMED_MAX 5
 

@@ -6,7 +6,7 @@
  *
  * If global.yml refers to team files or user files, each file is first loaded into a struct
  * global_config of its own, called a part, and the snapshot combines the parts. See
- * global/core/delegation/config_tree.h. */
+ * global/core/config/delegation/config_tree.h. */
 #pragma once
 
 #include "common/core/config/inhibit_load.h"
@@ -168,9 +168,9 @@ struct global_config {
     struct config_file *const *files;
     size_t files_n;
     struct global_config *root_part; /* global.yml alone, or NULL if this is not a combination. */
-    /* If edits apply, the snapshot of the files, and the edits. See overlay/overlay.h. A member
-     * that points to a user, a schedule, a policy or a team must be added to
-     * overlay/snapshot_copy.c. */
+    /* If edits apply, the snapshot of the files, and the edits. See config/edit_overlay/overlay.h.
+     * A member that points to a user, a schedule, a policy or a team must be added to
+     * config/edit_overlay/snapshot_copy.c. */
     struct global_config *unedited;
     const struct applied_edit *edits;
     size_t edits_n;

@@ -32,7 +32,7 @@ struct person {
     struct str written_rules;       /* As JSON. */
     const struct config_file *file; /* NULL for global.yml. */
     /* Arbitrary string from which the user's secret calendar URL is derived. See
-     * api/calendar_feed.h. */
+     * api/schedules/calendar_feed.h. */
     struct str calendar;
     struct str_list logins; /* The logins in addition to the name. See logins.h. */
     bool is_missing; /* A placeholder for a name that is used but not defined. It is never on call.

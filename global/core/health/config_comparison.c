@@ -2,13 +2,13 @@
 
 #include "common/base/arrays.h"
 #include "common/base/vec.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/cluster.h"
+#include "global/core/cluster/replication/file_hashes.h"
+#include "global/core/cluster/sites/paging_duty_lease.h"
+#include "global/core/cluster/sites/site_liveness.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
-#include "global/core/node/node.h"
-#include "global/core/replication/cluster.h"
-#include "global/core/replication/file_hashes.h"
-#include "global/core/sites/paging_duty_lease.h"
-#include "global/core/sites/site_liveness.h"
-#include "global/core/sites/stream_site_tables.h"
 
 #define NAMES_BYTES_MAX 500
 

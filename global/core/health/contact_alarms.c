@@ -1,12 +1,12 @@
 #include "global/core/health/contact_alarms.h"
 
 #include "common/core/escalation/lease_times.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/node_status.h"
+#include "global/core/cluster/sites/site_liveness.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/health/system_incidents.h"
-#include "global/core/node/node.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/sites/site_liveness.h"
-#include "global/core/sites/stream_site_tables.h"
 
 #define EDGE_MISSING_MS (10 * MS_PER_MIN)
 /* While an edge is disconnected, the other nodes' liveness is checked at this interval. */

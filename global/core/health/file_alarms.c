@@ -4,14 +4,14 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/file_hashes.h"
 #include "global/core/config/config.h"
 #include "global/core/health/missing_users.h"
-#include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/lifecycle/lifecycle.h"
-#include "global/core/node/node.h"
-#include "global/core/replication/file_hashes.h"
+#include "global/core/incidents/lifecycle/lifecycle.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/system_alert.h"
 
 /* After a start, the other nodes' hashes need time to arrive before an incident can be resolved. */
 #define STARTUP_DELAY_MS MS_PER_MIN

@@ -5,13 +5,13 @@
 #include "common/core/api/response.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/rows.h"
+#include "global/core/cluster/replication/node_status.h"
+#include "global/core/cluster/sites/clock_skew.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/health/system_incidents.h"
-#include "global/core/node/node.h"
-#include "global/core/node/rows.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/sites/clock_skew.h"
 
 /* Bytes reserved per heartbeat in the status mirror, for its name, its timestamp and the JSON
  * syntax. */

@@ -1,13 +1,13 @@
 #include "global/core/health/missing_users.h"
 
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/rotation.h"
-#include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/lifecycle/lifecycle.h"
-#include "global/core/node/node.h"
+#include "global/core/incidents/lifecycle/lifecycle.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/system_alert.h"
 
 /* A name in a schedule counts only if it has a shift at or after this time. */
 struct since {

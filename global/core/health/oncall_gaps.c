@@ -3,15 +3,15 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/template/gotime.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/schedule.h"
 #include "global/core/health/system_incidents.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/node/node.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "global/core/oncall/overrides.h"
 
 #include <stdio.h>

@@ -1,11 +1,11 @@
 #include "global/core/health/snitch.h"
 
 #include "common/core/metrics/metrics_writer.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/paging_duty_lease.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
-#include "global/core/node/node.h"
-#include "global/core/paging/pages.h"
-#include "global/core/sites/paging_duty_lease.h"
-#include "global/core/sites/stream_site_tables.h"
+#include "global/core/incidents/paging/pages.h"
 
 struct snitch *global_snitch_new(void)
 {

@@ -2,8 +2,8 @@
 
 #include "common/base/arrays.h"
 #include "common/base/vec.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/local_time.h"
-#include "global/core/node/node.h"
 #include "global/core/oncall/policy_targets.h"
 
 /* ---- Listing absences ---- */

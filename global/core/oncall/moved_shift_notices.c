@@ -1,8 +1,8 @@
 #include "global/core/oncall/moved_shift_notices.h"
 
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
-#include "global/core/node/node.h"
 #include "global/core/oncall/rota.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/oncall/user_shifts.h"

@@ -2,12 +2,12 @@
 
 #include "common/base/arrays.h"
 #include "common/base/vec.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/config/display_name.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
-#include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_notices.h"
 

@@ -3,21 +3,21 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "global/core/cluster/node/events.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/mirror_kind.h"
+#include "global/core/cluster/replication/mirrors.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
-#include "global/core/node/events.h"
-#include "global/core/node/node.h"
-#include "global/core/replication/mirror_kind.h"
-#include "global/core/replication/mirrors.h"
 
 #include <stdio.h>
 
 #define COMPONENT "schedule"
 /* How long an override is kept after it ends, unless the table is full. Calendar feeds include the
- * previous month (api/calendar_feed.c). If the override were removed earlier, a past shift that it
- * had shortened would change back to its full length in users' calendars. */
+ * previous month (api/schedules/calendar_feed.c). If the override were removed earlier, a past
+ * shift that it had shortened would change back to its full length in users' calendars. */
 #define RETENTION_MS (62 * MS_PER_DAY)
 /* Maximum difference between the start times of an override and a retry of the same
  * request. */

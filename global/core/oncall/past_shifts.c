@@ -1,8 +1,8 @@
 #include "global/core/oncall/past_shifts.h"
 
 #include "common/base/arrays.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
-#include "global/core/node/node.h"
 
 struct past_shifts past_shifts_of(const struct global *g, const struct schedule *s, struct arena *a)
 {

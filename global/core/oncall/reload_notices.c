@@ -1,10 +1,10 @@
 #include "global/core/oncall/reload_notices.h"
 
+#include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
-#include "global/core/node/node.h"
 #include "global/core/oncall/moved_shift_notices.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_notices.h"

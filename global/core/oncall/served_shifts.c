@@ -5,10 +5,10 @@
 #include "common/base/json/json_output.h"
 #include "common/base/map.h"
 #include "common/base/vec.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/rows.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
-#include "global/core/node/node.h"
-#include "global/core/node/rows.h"
 #include "global/core/oncall/rota.h"
 
 #define LOOKUPS_PER_STEP 500 /* Keeps the recording from delaying pages. */

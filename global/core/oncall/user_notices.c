@@ -2,13 +2,13 @@
 
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/mute/silence.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/outboxes.h"
+#include "global/core/cluster/replication/cluster.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/node/node.h"
-#include "global/core/node/outboxes.h"
-#include "global/core/replication/cluster.h"
 
 #define COMPONENT "reminders"
 

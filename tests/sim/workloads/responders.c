@@ -3,7 +3,7 @@
 #include "tests/sim/sim.h"
 
 #include "common/base/json/json.h"
-#include "global/core/node/rows.h"
+#include "global/core/cluster/node/rows.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-"""Edits together with the files, tocsinctl and the data directory. tests/unit/global/edits covers network faults."""
+"""Edits together with the files, tocsinctl and the data directory. tests/unit/global/oncall/edit_store covers network faults."""
 import copy
 import json
 import os

@@ -4,11 +4,11 @@
 #pragma once
 
 #define FIXTURE_INCIDENTS
-#include "global/core/incident/incident.h"
-#include "global/core/incident/incident_table.h"
-#include "global/core/paging/pages.h"
-#include "global/core/paging/reconcile.h"
-#include "global/core/replication/mirror_codec.h"
+#include "global/core/cluster/replication/mirror_codec.h"
+#include "global/core/incidents/paging/pages.h"
+#include "global/core/incidents/paging/reconcile.h"
+#include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/incident_table.h"
 #include "tests/unit/global/fixture.h"
 
 #define RECEIVERS \

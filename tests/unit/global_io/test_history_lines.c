@@ -2,11 +2,11 @@
  * JSON or like field names. */
 #include "common/core/model/labels_json.h"
 #include "common/io/sys/clock_and_entropy.h"
-#include "global/core/incident/incident.h"
-#include "global/core/lifecycle/incident_json.h"
-#include "global/core/node/rows.h"
-#include "global/core/sites/reported_alert_row.h"
-#include "global/core/sites/reported_alerts.h"
+#include "global/core/cluster/node/rows.h"
+#include "global/core/cluster/sites/reported_alert_row.h"
+#include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/incidents/lifecycle/incident_json.h"
+#include "global/core/incidents/record/incident.h"
 #include "global/history_lines.h"
 
 #include "tests/lib/temp_dir.h"

@@ -5,7 +5,7 @@
 #include "common/cli/lib/time_args.h"
 #include "common/core/template/template.h"
 #include "common/io/sys/files.h"
-#include "global/core/report/wake_ups.h"
+#include "global/core/views/report/wake_ups.h"
 
 #include <inttypes.h>
 

@@ -1,6 +1,6 @@
 /* Tests requests that apply one action to all matching incidents. */
 #include "global/core/api/bulk_actions.h"
-#include "global/core/lifecycle/write_confirmation.h"
+#include "global/core/incidents/lifecycle/write_confirmation.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20

@@ -1,7 +1,7 @@
 /* Tests the HTTP API of a global node: authentication, routing, errors, incident actions and alert
  * listings. */
-#include "global/core/lifecycle/write_confirmation.h"
-#include "global/core/node/rejected_requests.h"
+#include "global/core/cluster/node/rejected_requests.h"
+#include "global/core/incidents/lifecycle/write_confirmation.h"
 #include "tests/unit/global/incident_world.h"
 
 static void setup(struct world *w)

@@ -1,8 +1,8 @@
 /* Tests how two global nodes report differences between their configurations and between edges. */
+#include "global/core/cluster/replication/file_hashes.h"
+#include "global/core/cluster/replication/mirrors.h"
 #include "global/core/health/file_alarms.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/replication/file_hashes.h"
-#include "global/core/replication/mirrors.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "tests/lib/memory_files.h"
 #include "tests/unit/global/cluster_pair.h"
 

@@ -1,5 +1,5 @@
 /* Tests the alarms and the choice of the paging node while a node cannot write to its disk. */
-#include "global/core/paging/paging_node_selection.h"
+#include "global/core/incidents/paging/paging_node_selection.h"
 #include "tests/unit/global/cluster_pair.h"
 
 static void report_health(struct world *w, bool store_failing)

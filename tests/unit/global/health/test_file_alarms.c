@@ -1,6 +1,6 @@
 /* Tests what two global nodes do when a team file is rejected or differs between them. */
 #include "global/core/health/file_alarms.h"
-#include "global/core/incident/system_alert.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "tests/lib/memory_files.h"
 #include "tests/unit/global/cluster_pair.h"
 

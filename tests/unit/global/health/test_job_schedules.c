@@ -2,8 +2,8 @@
  * 2023-11-14, at 22:13:20 UTC. */
 #include "common/base/text/time_text.h"
 #include "common/core/monitoring/job_failure.h"
-#include "global/core/incident/system_alert.h"
-#include "global/core/replication/node_status.h"
+#include "global/core/cluster/replication/node_status.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define MONITOR(keys) "heartbeats: [{name: backup, labels: {team: plat}, " keys "}]\n"

@@ -1,6 +1,6 @@
 /* Tests the alarm for incidents that resolved before an outage ended. */
 #include "global/core/health/missed_alerts.h"
-#include "global/core/incident/system_alert.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define CONFIG(first_step) \

@@ -3,7 +3,7 @@
 #define WRITES_FACTS
 #include "common/core/monitoring/findings.h"
 #include "global/core/health/safety_net.h"
-#include "global/core/incident/system_alert.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "tests/unit/global/incident_world.h"
 
 #define CONFIG(policy) \

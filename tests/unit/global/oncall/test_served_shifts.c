@@ -1,6 +1,6 @@
 /* Tests that reports count the hours that were served, whatever changes later. */
 #include "global/core/config/local_time.h"
-#include "global/core/report/on_call_hours.h"
+#include "global/core/views/report/on_call_hours.h"
 #include "tests/unit/global/incident_world.h"
 
 #define USER(name) "- {name: " name ", notify: [{receiver: r}]}\n"

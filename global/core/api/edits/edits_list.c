@@ -1,0 +1,134 @@
+/* Serves GET /api/v1/edits. */
+#include "common/base/json/json_output.h"
+#include "common/core/api/http_params.h"
+#include "global/core/api/access/authorize.h"
+#include "global/core/api/access/edit_permissions.h"
+#include "global/core/api/edits/edits_api.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/config/layer_versions.h"
+#include "global/core/config/local_time.h"
+#include "global/core/config/written_value.h"
+#include "global/core/oncall/edit_store/edit_sync.h"
+#include "global/core/oncall/edit_store/overruled.h"
+#include "global/core/oncall/edit_store/setting_json.h"
+
+struct filter {
+    struct str kind, name, author;
+    bool with_contacts;
+};
+
+static bool allows(struct str wanted, struct str value)
+{
+    return wanted.n == 0 || str_eq(wanted, value);
+}
+
+static bool matches(const struct filter *f, struct edit_key key, struct str author)
+{
+    return allows(f->kind, str_from(edit_kind_name(key.kind))) && allows(f->name, key.name) &&
+           allows(f->author, author);
+}
+
+/* Works like config_setting_value, but omits the versions of layers that have ended. */
+static struct str remaining_value(const struct global *g, const struct global_config *c,
+                                  struct edit_key key, struct arena *a)
+{
+    if (key.kind != EDIT_SCHEDULE || !config_has_object(c, key.kind, key.name))
+        return config_setting_value(c, key, a);
+    return layers_remaining_json(global_config_find_schedule(c, key.name), node_now(g).wall_ms,
+                                 zones_of_templates(&node_context(g)->zones), a);
+}
+
+/* Returns whether a reset would change nothing. */
+static bool is_redundant(const struct global *g, const struct applied_edit *e, struct arena *a)
+{
+    const struct global_config *c = node_config(g);
+    const struct edit_key key = e->edit.key;
+    const struct global_config *files = config_of_files(c);
+
+    if (e->state > EDIT_PARTIAL)
+        return false;
+    /* After a reset, the team could inherit an edit instead of the file's policy. */
+    if (key.kind == EDIT_TEAM && global_config_find_team(files, key.name)->inherits_policy)
+        return false;
+    return edit_value_hash(remaining_value(g, c, key, a)) ==
+           edit_value_hash(remaining_value(g, files, key, a));
+}
+
+static void add_edit(struct json_writer *w, const struct global *g,
+                     const struct applied_edit *applied, bool with_contacts, struct arena *a)
+{
+    const struct edit *e = &applied->edit;
+
+    json_open_object(w);
+    edit_put_setting(w, g, e->key, false, a);
+    JSON_PUT(w, KV_HEX("file_hash", e->file_hash),
+             KV_HEX("value_hash", edit_hash(e->key, e->value)));
+    json_put_nonempty(w, "file_layers", e->file_layers);
+    json_put_flag(w, "redundant", is_redundant(g, applied, a));
+    if (edit_contact_key(e->key).n > 0 && !with_contacts && !str_eq_c(e->value, "null")) {
+        json_put_bool(w, "hidden", true);
+    } else {
+        struct str effective = remaining_value(g, node_config(g), e->key, a);
+
+        json_put_raw(w, "value", e->value);
+        if (applied->state <= EDIT_PARTIAL && !str_eq(effective, e->value))
+            json_put_raw(w, "effective_value", effective);
+    }
+    json_close_object(w);
+}
+
+static void put_overruled(struct json_writer *w, const struct global *g, const struct filter *f)
+{
+    struct edit_key key;
+
+    json_key_array(w, "overruled");
+    for (const struct stored_edit *e = NULL; (e = overruled_next(g, e, &key)) != NULL;) {
+        if (!matches(f, key, e->record.edit.author))
+            continue;
+        json_open_object(w);
+        JSON_PUT(w, KV("kind", edit_kind_name(key.kind)), KV("name", key.name),
+                 KV("setting", key.setting), KV("author", e->record.edit.author),
+                 kv_bool("notified", e->record.version >= OVERRULED_NOTIFIED));
+        json_put_time(w, "edited_at", e->record.edit.wall_ms);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void edits_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    const struct edit_key any_contact = {EDIT_USER, STR_EMPTY, STR(EDIT_CONTACT_PREFIX "any")};
+    const struct global_config *c = node_config(g);
+    struct arena *a = out_arena(out);
+    const struct http_params q = http_query_parse(r->query, a);
+    const struct filter f = {http_param_get(&q, "kind"), http_param_get(&q, "name"),
+                             http_param_get(&q, "author"), http_param_bool(&q, "contacts", false)};
+    struct json_writer *w;
+
+    if (f.with_contacts && r->who.token != NULL) {
+        out_reply_error(out, r->id, 403,
+                        "permission denied: an API token cannot read contacts; log in as an admin "
+                        "of the root team");
+        return;
+    }
+    if (f.with_contacts && !edit_is_readable(g, r, any_contact)) {
+        out_reply_error(out, r->id, 403, "%s",
+                        missing_role_error(c, r->who.user, ROLE_ADMIN, c->root, a).p);
+        return;
+    }
+    if (f.with_contacts)
+        out_audit(out, &(struct audit_entry){.request_id = r->id,
+                                             .action = "edit.export",
+                                             .object = STR_EMPTY,
+                                             .who = r->who});
+    w = json_start(a);
+    json_put_bool(w, "synchronized", edits_are_synchronized(g));
+    json_key_array(w, "edits");
+    for (size_t i = 0; i < c->edits_n; i++) {
+        if (matches(&f, c->edits[i].edit.key, c->edits[i].edit.author))
+            add_edit(w, g, &c->edits[i], f.with_contacts, a);
+    }
+    json_close_array(w);
+    put_overruled(w, g, &f);
+    out_reply_json(out, r->id, 200, json_finish(w));
+}

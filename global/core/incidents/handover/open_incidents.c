@@ -1,0 +1,136 @@
+#include "global/core/incidents/handover/open_incidents.h"
+
+#include "common/base/text/time_text.h"
+#include "common/base/utf8.h"
+#include "common/base/vec.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/incidents/handover/answered_alerts.h"
+#include "global/core/incidents/paging/ack_links.h"
+#include "global/core/incidents/paging/message_subject.h"
+#include "global/core/incidents/record/ack_list.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/page_gate.h"
+
+#define TITLE_BYTES_MAX 80 /* Keeps a full list within the length limit of a text message. */
+
+/* ---- collecting ---- */
+
+static bool is_more_urgent(const struct listed_incident *a, const struct listed_incident *b)
+{
+    return a->severity != b->severity ? a->severity > b->severity : !a->answered && b->answered;
+}
+
+void open_incidents_add(const struct global *g, struct open_incidents *o, const struct incident *i)
+{
+    struct listed_incident new = {i, incident_severity(g, i),
+                                  incident_acked(i) || i->facts.resolved};
+    size_t at = o->listed_n;
+
+    o->only_team = o->n == 0 || o->only_team == i->team ? i->team : NULL;
+    o->n++;
+    o->unacknowledged += !new.answered;
+    o->forced += i->facts.resolved;
+    if (o->listed_n < HANDOVER_LISTED_MAX)
+        o->listed_n++;
+    for (; at > 0 && is_more_urgent(&new, &o->listed[at - 1]); at--) {
+        if (at < HANDOVER_LISTED_MAX)
+            o->listed[at] = o->listed[at - 1];
+    }
+    if (at < HANDOVER_LISTED_MAX)
+        o->listed[at] = new;
+}
+
+void open_incidents_collect(const struct global *g, struct open_incidents *v, size_t n)
+{
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        /* `wakes` is not needed here, and setting it in advance skips its computation. */
+        struct reach reach = {.wakes = true};
+
+        if (i->facts.resolved && answered_alerts_age_ms(g, i) < 0)
+            continue;
+        reach_add_policy(&reach, i->team);
+        VEC_EACH (&reach.schedules, const struct schedule *, s) {
+            for (size_t k = 0; k < n; k++) {
+                if (v[k].schedule == *s)
+                    open_incidents_add(g, &v[k], i);
+            }
+        }
+        reach_clear(&reach);
+    }
+}
+
+/* ---- formatting ---- */
+
+struct str open_incidents_count(const struct open_incidents *o, struct arena *a)
+{
+    size_t open = o->n - o->forced;
+    struct buf b = BUF_EMPTY;
+
+    if (open == 0)
+        buf_add_str(&b, STR("no open incidents"));
+    else
+        buf_add_fmt(&b, "%zu open incident%s, %zu unacknowledged", open, open == 1 ? "" : "s",
+                    o->unacknowledged);
+    if (o->forced > 0)
+        buf_add_fmt(&b, ", %zu resolved but still firing", o->forced);
+    return buf_take(&b, a);
+}
+
+/* A resolved incident is not in the list that the message links to, so its ID is included. */
+static void add_state(const struct global *g, struct buf *b, const struct incident *i)
+{
+    int64_t hours = answered_alerts_age_ms(g, i) / MS_PER_H;
+
+    if (i->facts.resolved)
+        buf_add_fmt(b, "incident %.8s resolved manually", i->id);
+    else if (incident_acked(i) && ack_announced_snooze(i) != NULL)
+        buf_add_str(b, STR("snoozed"));
+    else
+        buf_add_str(b, str_from(incident_state(i)));
+    if (hours > 0) {
+        buf_add_str(b, STR(", firing for "));
+        duration_add(b, hours * MS_PER_H);
+    }
+}
+
+static void add_line(const struct global *g, struct buf *b, size_t number,
+                     const struct listed_incident *l)
+{
+    struct arena *a CLEARED_ARENA = arena_new(256);
+    struct str title = incident_shown_title(l->incident, a);
+    size_t kept = utf8_truncated_length(title, TITLE_BYTES_MAX);
+
+    buf_add_fmt(b, "%zu. " STR_FMT "%s (", number, STR_ARG(str_sub(title, 0, kept)),
+                kept < title.n ? "..." : "");
+    if (incident_suppressed(g, l->incident))
+        buf_add_str(b, STR("suppressed, "));
+    else if (l->severity != SEVERITY_NONE)
+        buf_add_fmt(b, "%s, ", severity_name(l->severity));
+    add_state(g, b, l->incident);
+    buf_add_fmt(b, ", team " STR_FMT ")\n", STR_ARG(l->incident->team->name));
+}
+
+struct str open_incidents_url(const struct global *g, const struct open_incidents *o,
+                              struct arena *a)
+{
+    struct str team = o->only_team != NULL ? o->only_team->name : STR_EMPTY;
+
+    return arena_fmt(a, STR_FMT "/#/incidents%s" STR_FMT, STR_ARG(link_base(g)),
+                     team.n > 0 ? "?team=" : "", STR_ARG(team));
+}
+
+struct str open_incidents_text(const struct global *g, const struct open_incidents *o,
+                               struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    if (o->n == 0)
+        buf_add_str(&b, STR("The teams that use this schedule have no open incidents.\n"));
+    for (size_t i = 0; i < o->listed_n; i++)
+        add_line(g, &b, i + 1, &o->listed[i]);
+    if (o->n > o->listed_n)
+        buf_add_fmt(&b, "... and %zu more\n", o->n - o->listed_n);
+    buf_add_str(&b, open_incidents_url(g, o, a));
+    return buf_take(&b, a);
+}
