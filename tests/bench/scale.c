@@ -25,7 +25,7 @@
 #include "common/base/buf.h"
 #include "edge/core/edge.h"
 #include "edge/core/node/node.h"
-#include "edge/core/roster/stored_roster.h"
+#include "edge/core/standby/roster/stored_roster.h"
 #include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/uplink.h"
 #include "global/core/cluster/node/node.h"

@@ -1,7 +1,7 @@
 /* Fuzzes the decoder of drill records. Two edges must stop gossiping once they have merged. */
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/drill/record.h"
+#include "edge/core/standby/drill/record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

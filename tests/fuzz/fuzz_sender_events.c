@@ -2,9 +2,9 @@
  * produce a record that a peer accepts. */
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/sender_alerts/record_codec.h"
-#include "edge/core/senders/body_repair.h"
-#include "edge/core/senders/opsgenie.h"
+#include "edge/core/senders/protocols/body_repair.h"
+#include "edge/core/senders/protocols/opsgenie.h"
+#include "edge/core/senders/record_codec.h"
 
 static const struct label team = {STR_INIT("team"), STR_INIT("storage")};
 static const struct label mapped = {STR_INIT("team"), STR_INIT("{{ slice .host.name 1 }}")};

@@ -4,7 +4,7 @@
 #include "tests/unit/edge/senders/sender_site.h"
 
 #include "common/core/gossip/wire/state_parts.h"
-#include "edge/core/sender_alerts/sender_alerts_internal.h"
+#include "edge/core/senders/sender_alerts_internal.h"
 
 #define MESSAGE_BYTES_MAX KIB(32) /* fits into a datagram */
 

@@ -1,7 +1,7 @@
 /* Fuzzes the decoder of sender records, and merges and encodes what it accepts. */
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/sender_alerts/record_codec.h"
+#include "edge/core/senders/record_codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

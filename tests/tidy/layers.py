@@ -25,8 +25,8 @@ COMPONENTS = {
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
                     "subject template/text template/defaults template integrations integrations/services receivers roster snapshot "
                     "route config alerts group notify monitoring api api/overview sms access web")),
-    "edge/core": (SHARED, ("config node spool uplink alerts cluster roster sms standby handback drill relay standby_api health senders "
-                           "sender_alerts sharing api .")),
+    "edge/core": (SHARED, ("config node spool uplink alerts cluster standby/roster standby standby/drill standby/relay standby/api "
+                           "health senders/protocols senders sharing api .")),
     "global/core": (SHARED, ("config/settings config config/delegation config/edit_overlay "
                              "cluster/node cluster/sites cluster/replication "
                              "oncall oncall/comparison oncall/edit_store oncall/rosters "

@@ -6,7 +6,7 @@
 #include "common/cli/login/sender.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "edge/core/config/federation_load.h"
-#include "edge/core/senders/protocol.h"
+#include "edge/core/senders/protocols/protocol.h"
 
 #include <stdio.h>
 

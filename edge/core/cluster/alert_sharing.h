@@ -4,7 +4,7 @@
  * them and page for them on standby. A peer that joins or restarts is also sent the recent
  * resolves, which it may have missed.
  *
- * Events from other senders are always replicated (sender_alerts/peer_sync.h), so they are left
+ * Events from other senders are always replicated (senders/peer_sync.h), so they are left
  * out here. docs/formats/gossip.md describes the messages. */
 #pragma once
 

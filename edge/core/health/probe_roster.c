@@ -4,8 +4,8 @@
 #include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/monitoring/findings.h"
 #include "edge/core/node/node.h"
-#include "edge/core/roster/recipients.h"
-#include "edge/core/roster/stored_roster.h"
+#include "edge/core/standby/roster/recipients.h"
+#include "edge/core/standby/roster/stored_roster.h"
 #include "edge/core/standby/standby_internal.h"
 
 #define CHECK_SENDING \

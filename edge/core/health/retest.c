@@ -2,7 +2,7 @@
 
 #include "common/core/monitoring/retest.h"
 #include "edge/core/node/node.h"
-#include "edge/core/roster/recipients.h"
+#include "edge/core/standby/roster/recipients.h"
 #include "edge/core/standby/standby_internal.h"
 
 struct edge_retest {

@@ -11,8 +11,6 @@
 #include "common/core/notify/digest_records.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
-#include "edge/core/roster/recipients.h"
-#include "edge/core/sms/text_reports.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/earlier_snoozes.h"
@@ -21,7 +19,9 @@
 #include "edge/core/standby/global_incident_snapshot.h"
 #include "edge/core/standby/messages.h"
 #include "edge/core/standby/record_store_merge.h"
+#include "edge/core/standby/roster/recipients.h"
 #include "edge/core/standby/site_key_and_settings.h"
+#include "edge/core/standby/text_reports.h"
 
 struct edge;
 struct standby_global_state;
