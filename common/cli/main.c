@@ -1,6 +1,6 @@
 /* Entry point of tocsinctl, the command-line tool for edges, the global tier and Alertmanager. */
 #include "common/cli/backtest/command.h"
-#include "common/cli/editors/editor.h"
+#include "common/cli/edits/editor.h"
 #include "common/cli/incidents/causes.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/daemon/version.h"

@@ -2,7 +2,7 @@
  * the wake-up timer. Rows that may be delayed are queued after the sends. This file also passes
  * delivery and commit results back to the engine. */
 #include "common/core/engine/websocket_sends.h"
-#include "common/core/snapshot/snapshot.h"
+#include "common/core/sharing/snapshot.h"
 #include "common/daemon/daemon_internal.h"
 #include "common/io/client/engine_adapter.h"
 #include "common/io/sys/log_writer.h"

@@ -3,8 +3,8 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/utf8.h"
-#include "common/core/subject/alert_links.h"
-#include "common/core/subject/page_wording.h"
+#include "common/core/page_text/alert_links.h"
+#include "common/core/page_text/page_wording.h"
 #include "common/core/web/link_page.h"
 
 /* The input has the detail, the title, and the values of two alerts, separated by "|". */

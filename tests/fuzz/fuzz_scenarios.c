@@ -3,7 +3,7 @@
 
 #include "common/base/yaml/yaml.h"
 #include "common/cli/lib/text_input.h"
-#include "common/cli/preview/scenario.h"
+#include "common/cli/simulate/scenario.h"
 #include "global/core/config/config.h"
 
 #define NOW_MS 1767603600000

@@ -23,7 +23,7 @@ RUNTIME = f"{SHARED} common/io"
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
-                    "subject template/text template/defaults template integrations integrations/services receivers roster snapshot "
+                    "page_text template/text template/defaults template integrations integrations/services receivers roster sharing "
                     "route config alerts group notify monitoring api api/overview sms access web")),
     "edge/core": (SHARED, ("config node spool uplink alerts cluster standby/roster standby standby/drill standby/relay standby/api "
                            "health senders/protocols senders sharing api .")),
@@ -41,7 +41,7 @@ COMPONENTS = {
     "edge": (f"{RUNTIME} common/daemon edge/core", "io ."),
     "global": (f"{RUNTIME} common/daemon global/core global/io", "."),
     "common/cli": (f"{RUNTIME} common/daemon edge/core global/core global/io",
-                   ("sessions lib preview plan config check alerts history incidents admin init login edits editors "
+                   ("lib simulate plan config receivers check alerts history incidents oncall sites admin init senders login edits "
                     "backtest/input backtest/html backtest import/model import/readers import .")),
 }
 

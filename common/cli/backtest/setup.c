@@ -3,7 +3,7 @@
 #include "common/base/hash.h"
 #include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
-#include "common/cli/preview/load.h"
+#include "common/cli/simulate/load.h"
 #include "common/daemon/daemon.h"
 #include "common/io/sys/zoneinfo.h"
 

@@ -7,7 +7,7 @@
 #include "common/cli/check/check_postgres.h"
 #include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
-#include "common/cli/preview/scenario.h"
+#include "common/cli/simulate/scenario.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"

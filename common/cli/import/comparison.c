@@ -3,7 +3,7 @@
 #include "common/base/arrays.h"
 #include "common/cli/import/files.h"
 #include "common/cli/import/model/rotations.h"
-#include "common/cli/preview/load.h"
+#include "common/cli/simulate/load.h"
 #include "common/io/sys/files.h"
 #include "global/core/config/config.h"
 #include "global/core/config/local_time.h"

@@ -6,7 +6,7 @@
 #include "common/base/buf.h"
 #include "common/base/json/json.h"
 #include "common/cli/lib/command_framework.h"
-#include "common/cli/sessions/saved_session.h"
+#include "common/cli/lib/saved_session.h"
 
 /* Options of every command that calls the global API, for use as an entry of cli_command.sets. */
 #define CLI_HTTP_OPTIONS_N 9

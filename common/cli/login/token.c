@@ -7,7 +7,7 @@
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/time_args.h"
-#include "common/cli/login/sender.h"
+#include "common/cli/senders/sender.h"
 #include "common/core/access/tokens.h"
 #include "common/io/sys/clock_and_entropy.h"
 

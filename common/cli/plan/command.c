@@ -7,7 +7,7 @@
 #include "common/cli/plan/live_state.h"
 #include "common/cli/plan/print.h"
 #include "common/cli/plan/replay.h"
-#include "common/cli/preview/load.h"
+#include "common/cli/simulate/load.h"
 #include "common/io/sys/clock_and_entropy.h"
 
 #include <fcntl.h>

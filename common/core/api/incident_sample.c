@@ -1,7 +1,7 @@
 #include "common/core/api/incident_sample.h"
 
 #include "common/base/json/json_output.h"
-#include "common/core/subject/alert_links.h"
+#include "common/core/page_text/alert_links.h"
 
 #define RUNBOOKS_MAX 3
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/core/api/incident_query.h"
-#include "common/core/subject/alert_subject.h"
+#include "common/core/page_text/alert_subject.h"
 
 /* The alerts borrow their labels, annotations and URLs. */
 struct incident_sample {

@@ -1,8 +1,8 @@
 /* Builds Alertmanager's template data and implements its methods. */
 #include "common/core/template/data.h"
 #include "common/core/model/ack_link_key.h"
-#include "common/core/subject/alert_links.h"
-#include "common/core/subject/page_wording.h"
+#include "common/core/page_text/alert_links.h"
+#include "common/core/page_text/page_wording.h"
 
 #include "common/base/vec.h"
 #include "common/core/template/exec.h"

@@ -7,7 +7,7 @@
 #include "common/core/api/overview/overview.h"
 #include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/inhibit.h"
-#include "common/core/snapshot/snapshot.h"
+#include "common/core/sharing/snapshot.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 

@@ -1,4 +1,4 @@
-/* Builds the edge's snapshot (common/core/snapshot/snapshot.h), in slices so that no page waits.
+/* Builds the edge's snapshot (common/core/sharing/snapshot.h), in slices so that no page waits.
  *
  * If the alerts exceed the limits, a second pass gives each combination of name, severity and state
  * an equal quota and counts the rest. It takes the lowest fingerprints, so that edges with the same

@@ -4,7 +4,7 @@
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alert_table.h"
-#include "common/core/snapshot/snapshot.h"
+#include "common/core/sharing/snapshot.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 #include "edge/core/sharing/parts.h"

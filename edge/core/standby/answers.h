@@ -8,7 +8,7 @@
 
 #include "common/base/now.h"
 #include "common/base/str.h"
-#include "common/core/subject/answer_caveats.h"
+#include "common/core/page_text/answer_caveats.h"
 
 struct alert;
 struct edge;

@@ -8,7 +8,7 @@
 #include "common/core/integrations/services/sms_gateway.h"
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
-#include "common/core/subject/page_wording.h"
+#include "common/core/page_text/page_wording.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/decision.h"

@@ -2,7 +2,7 @@
 
 #include "common/core/api/http_params.h"
 #include "common/core/notify/digest.h"
-#include "common/core/subject/answer_caveats.h"
+#include "common/core/page_text/answer_caveats.h"
 #include "global/core/api/incident_response.h"
 #include "global/core/api/incidents_api.h"
 #include "global/core/api/response.h"

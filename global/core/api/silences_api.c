@@ -8,7 +8,7 @@
 #include "common/core/model/matcher_contradictions.h"
 #include "common/core/model/tombstone.h"
 #include "common/core/mute/silence_check.h"
-#include "common/core/snapshot/snapshot.h"
+#include "common/core/sharing/snapshot.h"
 #include "global/core/api/silence_warnings.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/node/pending_writes.h"

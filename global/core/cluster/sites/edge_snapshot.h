@@ -1,9 +1,9 @@
-/* Holds the snapshot that one edge has sent (common/core/snapshot/snapshot.h). It exists only in
+/* Holds the snapshot that one edge has sent (common/core/sharing/snapshot.h). It exists only in
  * memory, and only the code in global/core/views/sharing reads it. The strings of a record are
  * packed, because a node holds hundreds of thousands of records. */
 #pragma once
 
-#include "common/core/snapshot/snapshot.h"
+#include "common/core/sharing/snapshot.h"
 
 /* The members other than `packed` allow counting without reading the strings. */
 struct snapshot_entry {

@@ -2,7 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
-#include "common/core/subject/alert_subject.h"
+#include "common/core/page_text/alert_subject.h"
 #include "global/core/cluster/sites/episodes.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/incidents/record/grouping.h"

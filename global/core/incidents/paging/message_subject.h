@@ -5,7 +5,7 @@
 #pragma once
 
 #include "common/core/model/notice.h"
-#include "common/core/subject/answer_caveats.h"
+#include "common/core/page_text/answer_caveats.h"
 
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 

@@ -9,7 +9,7 @@
 #include "common/core/escalation/snooze.h"
 #include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/services/twilio.h"
-#include "common/core/subject/page_wording.h"
+#include "common/core/page_text/page_wording.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/replication/node_status.h"

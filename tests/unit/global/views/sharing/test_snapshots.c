@@ -1,5 +1,5 @@
 /* Connects two real edges of the site fra1 to a global node, in virtual time. */
-#include "common/core/snapshot/snapshot.h"
+#include "common/core/sharing/snapshot.h"
 #include "global/core/cluster/sites/edge_snapshot.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/views/sharing/receive.h"
