@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from cluster import free_port_base, request, wait_for
-from test_tutorial import normalized
+from tutorial import normalized
 
 README = Path(__file__).parents[2] / "README.md"
 HOSTS = {"ams1": "ns1", "fra1": "ns2", "lon1": "ns3"}

@@ -7,6 +7,6 @@ foreach(stem IN ITEMS installed packages ansible ansible_months ansible_files ar
 endforeach()
 set_tests_properties(system_packages system_ansible system_ansible_months system_archives PROPERTIES RESOURCE_LOCK drill)
 
-add_library(host_clock SHARED ../system/long_periods/clock_shift.c time_from_clock.c)
+add_library(host_clock SHARED ../system/lib/clock_shift.c time_from_clock.c)
 target_compile_definitions(host_clock PRIVATE _GNU_SOURCE)
 target_compile_options(host_clock PRIVATE -Wall -Wextra -Wshadow -fno-sanitize=all)

@@ -15,7 +15,7 @@ import signal
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.normpath(os.path.join(HERE, path)) for path in ("../../deploy/lib", "../system")]
+sys.path[:0] = [os.path.normpath(os.path.join(HERE, path)) for path in ("../../deploy/lib", "../system", "../system/lib")]
 
 import smtp_server
 from cluster import Receiver, wait_for

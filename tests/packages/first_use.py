@@ -7,7 +7,7 @@ import time
 import netns
 from cluster import request, wait_for
 from hosts import FOLDER, Tree, blocks
-from test_tutorial import TUTORIAL, normalized
+from tutorial import TUTORIAL, normalized
 
 PATIENCE_S = 180
 HOUR, DAY = 3600, 86400

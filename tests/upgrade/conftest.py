@@ -8,7 +8,7 @@ from released import RUN, Release
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../deploy/lib"))
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))  # For the fake services.
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system/access"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system/lib"))
 
 
 @pytest.fixture(params=RUN, ids=lambda release: release.version)

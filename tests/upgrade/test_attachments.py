@@ -1,12 +1,8 @@
 """An edge of an earlier release treats an attachment as an ordinary snooze."""
 import os
-import sys
 
 import pytest
 from cluster import wait_for
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system/causes"))
-
 from eight_teams import CAUSE, PATIENCE_S, outage, running
 
 STANDBY = """\

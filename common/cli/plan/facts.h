@@ -1,6 +1,7 @@
 /* Describes a configuration as a flat list of facts, such as "step 1 of team storage pages schedule
  * sre". Two configurations with equal facts page in the same way, so every setting that can affect
- * paging must be part of a fact. tests/system/test_plan.py checks this for each key of the schema.
+ * paging must be part of a fact. tests/system/config/test_plan.py checks this for each key of the
+ * schema.
  *
  * Escalation policies are resolved for each team, so renaming a policy changes no fact. */
 #pragma once

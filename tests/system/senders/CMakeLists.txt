@@ -1,6 +1,6 @@
-foreach(stem IN ITEMS sender_api sender_clients sender_incidents sender_quirks sender_zabbix)
-    tocsin_pytest(${stem})
-endforeach()
+# Alerts from other sources: vendors' event APIs, emails, traps, heartbeats, and senders with wrong clocks.
+tocsin_pytest(clocks heartbeats mail_events postfix sender_api sender_clients sender_incidents sender_quirks sender_zabbix trap_events
+    trap_rules traps)
 
 set(sdks ${CMAKE_CURRENT_BINARY_DIR}/sdks)
 add_test(NAME system_sender_sdks_install COMMAND ${CMAKE_SOURCE_DIR}/tests/tidy/tools ${sdks} ${CMAKE_CURRENT_SOURCE_DIR}/requirements.txt)

@@ -1,13 +1,8 @@
 """Fixtures that give each test file in this directory one installation and one browser."""
 import os
-import sys
-
-import pytest
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "../../../deploy/lib")]
 
 import browser
+import pytest
 from web_world import World
 
 

@@ -3,16 +3,11 @@ from __future__ import annotations
 
 import os
 import re
-import sys
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
-import pytest
-
-sys.path.insert(0, str(Path(__file__).parents[1] / "access"))
-
 import browser
+import pytest
 from access_world import PATIENCE_S, World, password
 from cluster import PASSWORD, USER, wait_for
 

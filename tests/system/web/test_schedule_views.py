@@ -1,13 +1,9 @@
 """The schedule views in Chromium: timelines, time zones, overrides, swaps and permissions."""
 import os
 import subprocess
-import sys
 from datetime import UTC, datetime, timedelta
 
 import pytest
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../access"))
-
 from access_world import World, call, password, token
 from cluster import PASSWORD, USER, wait_for
 

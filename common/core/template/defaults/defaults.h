@@ -1,5 +1,5 @@
 /* The default templates that every template set starts with. Their source is in the .tmpl files of
- * this directory. Use tests/system/page_screens to preview a change. */
+ * this directory. Use tests/system/lib/page_screens to preview a change. */
 #pragma once
 
 #include "common/base/buf.h"

@@ -1,5 +1,5 @@
-/* Tests the calculation of reports from history entries. tests/system/test_reports.py checks the
- * summaries that real nodes write. */
+/* Tests the calculation of reports from history entries. tests/system/history/test_reports.py
+ * checks the summaries that real nodes write. */
 #include "global/core/views/report/csv.h"
 #include "global/core/views/report/records.h"
 #include "global/core/views/report/response.h"

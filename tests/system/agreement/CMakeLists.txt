@@ -1,1 +1,0 @@
-tocsin_pytest(config_agreement)

@@ -1,8 +1,0 @@
-tocsin_pytest(cutover)
-tocsin_pytest(forward_receivers)
-tocsin_pytest(team_paths)
-tocsin_pytest(rejected_credentials)
-tocsin_pytest(sender_setups)
-tocsin_pytest(compare_pages)
-tocsin_pytest(daily_commands)
-tocsin_pytest(missing_receivers)

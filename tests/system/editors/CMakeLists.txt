@@ -1,2 +1,0 @@
-tocsin_pytest(editor_api)
-tocsin_pytest(editor_forms)

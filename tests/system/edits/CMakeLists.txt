@@ -1,2 +1,0 @@
-tocsin_pytest(edits)
-tocsin_pytest(ci_rollout)

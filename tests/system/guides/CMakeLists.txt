@@ -1,1 +1,0 @@
-tocsin_pytest(setup_and_people)

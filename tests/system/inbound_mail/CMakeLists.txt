@@ -1,5 +1,0 @@
-tocsin_pytest(mail_events)
-tocsin_pytest(postfix)
-tocsin_pytest(trap_events)
-tocsin_pytest(trap_rules)
-tocsin_pytest(traps)

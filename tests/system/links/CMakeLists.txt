@@ -1,1 +1,0 @@
-tocsin_pytest(link_page)

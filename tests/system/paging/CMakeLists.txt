@@ -1,0 +1,17 @@
+# The paging rules: which firings page, when they page, and what an answer covers.
+tocsin_pytest(answered_alerts common_failures expired_events group_wait handback hidden_hosts lasting_outages runs short_replies)
+set_tests_properties(system_handback system_runs PROPERTIES COST 150)
+
+# These cases mostly wait for standby or for a notification, so they are split into tests that run in parallel.
+foreach(cases IN ITEMS gap dip host leaves)
+    tocsin_pytest_part(firings_${cases} firings -k _${cases}_)
+    set_tests_properties(system_firings_${cases} PROPERTIES COST 200)
+endforeach()
+
+# Incidents with more than one alert. The tests mostly wait for timers, so each file runs in parallel with the others.
+file(GLOB files CONFIGURE_DEPENDS test_second_host_*.py)
+foreach(file IN LISTS files)
+    string(REGEX REPLACE ".*/test_(.*)\\.py$" "\\1" stem ${file})
+    tocsin_pytest(${stem})
+    set_tests_properties(system_${stem} PROPERTIES TIMEOUT 2700 COST 300)
+endforeach()

@@ -1,2 +1,0 @@
-tocsin_pytest(standby_page_records)
-tocsin_pytest(global_page_records)

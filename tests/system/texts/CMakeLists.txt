@@ -1,3 +1,0 @@
-tocsin_pytest(gateway_contacts)
-tocsin_pytest(gateway_texts)
-tocsin_pytest(confirmations)
