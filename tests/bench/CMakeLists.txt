@@ -8,8 +8,6 @@ add_executable(bench_mute mute.c)
 target_link_libraries(bench_mute PRIVATE core)
 add_executable(bench_route route.c)
 target_link_libraries(bench_route PRIVATE core)
-add_executable(bench_template template.c)
-target_link_libraries(bench_template PRIVATE core)
 
 add_test(NAME bench_loads COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/loads/test_generators.py)
 set_tests_properties(bench_loads PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
