@@ -13,7 +13,8 @@ set_tests_properties(tidy_layers tidy_layers_can_fail tidy_shell tidy_lint_can_f
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_decide COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/decide.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(tidy_endpoints tidy_oracle tidy_decide PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
+add_test(NAME tidy_paths COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/paths.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(tidy_endpoints tidy_oracle tidy_decide tidy_paths PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 add_test(NAME tidy_lto COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lto.py ${CMAKE_BINARY_DIR})
 set_tests_properties(tidy_lto PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 add_test(NAME tidy_ansible COMMAND ansible-lint --nocolor --strict --project-dir . rollout.yml renew.yml roles/tocsin

@@ -35,11 +35,11 @@ def test_dependencies_in_the_right_direction_pass(tmp_path):
 
 
 @pytest.mark.parametrize("added, message", [
-    ({"global/core/sites/x.h": '#include "global/core/incidents/paging/pages.h"\n'}, "x.h: must not include global/core/incidents/paging/pages.h"),
-    ({"global/core/sites/x.h": '#include "common/io/sys/loop.h"\n'}, "x.h: must not include common/io/sys/loop.h"),
+    ({"global/core/cluster/sites/x.h": '#include "global/core/incidents/paging/pages.h"\n'}, "x.h: must not include global/core/incidents/paging/pages.h"),
+    ({"global/core/cluster/sites/x.h": '#include "common/io/sys/loop.h"\n'}, "x.h: must not include common/io/sys/loop.h"),
     ({"edge/core/x.h": '#include "global/core/cluster/sites/site_liveness.h"\n'}, "x.h: must not include global/core/cluster/sites/site_liveness.h"),
-    ({"global/core/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
-    ({"global/core/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
+    ({"global/core/cluster/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
+    ({"global/core/cluster/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
     ({"global/core/misc/x.h": ""}, "global/core/misc: add this directory"),
     ({"global/core/cluster/node/state.h": "\nstruct global { int n; };\n",
       "global/core/cluster/node/node.h": '#include "global/core/cluster/node/state.h"\n',

@@ -1,5 +1,5 @@
 /* Implements "tocsinctl pki", a private CA for installations that do not have one. The certificate
- * handling itself is in common/io/pki. */
+ * handling itself is in common/io/tls/pki.h. */
 #include "common/io/tls/pki.h"
 #include "common/cli/admin/pki_renew.h"
 #include "common/cli/lib/command_framework.h"

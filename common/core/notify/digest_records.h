@@ -14,8 +14,7 @@ struct digest_record {
      * sets only the target, and leaves the other strings empty. */
     char *target, *reason, *key;
     uint64_t integration;
-    unsigned
-        button_epoch; /* See global/core/incidents/paging/button_tokens.h. 0 without buttons. */
+    unsigned button_epoch; /* See paging/button_tokens.h. 0 without buttons. */
 };
 
 struct digest_records {

@@ -204,8 +204,7 @@ bool report_stale(const struct report *report);
 /* Returns the alert's start time, or the time at which its edge first saw it if the start time is
  * in the future. */
 int64_t report_start_wall_ms(const struct report *report);
-/* Returns whether the alert comes from a sender that posts each event once
- * (edge/core/senders/protocols). */
+/* Returns whether the alert comes from a sender that posts each event once (edge/core/senders). */
 bool report_is_from_sender(const struct report *report);
 /* Returns whether such a sender's resolve_after has ended the alert. */
 bool row_is_expired_event(const struct report_state *row);
