@@ -1,4 +1,4 @@
-"""Compares the page at the top of the README with the page that a new setup sends for a failure at three sites."""
+"""Compares the example page in the README with the page that a new setup sends for a failure at three sites."""
 
 import os
 import re
