@@ -1157,6 +1157,10 @@ paths:
                   problems:
                     type: array
                     items: {type: object, properties: {check: *text, state: *check_state, problem: *text, action: *text}}
+                  notes:
+                    type: array
+                    description: Advice that does not change the state.
+                    items: {type: object, properties: {check: *text, note: *text, action: *text}}
                   nodes: &checked_nodes
                     type: array
                     items: {type: object, properties: {name: *text, state: {type: string, enum: [up, down, unknown]}, version: *text}}

@@ -166,6 +166,7 @@ static const struct alert_hooks alert_hooks = {
     .on_org_silence = edge_cluster_send_silence,
     .on_rows_lost = on_rows_lost,
     .on_spool_full = on_spool_full,
+    .on_delayed_resolve = alert_sharing_on_post,
     .cluster_position = edge_cluster_position,
     .reopen_window_ms = reopen_window_ms,
 };

@@ -17,6 +17,11 @@ add_test(NAME compat_prometheus_pair
 set_tests_properties(compat_prometheus_pair PROPERTIES LABELS compat TIMEOUT 1200 COST 500
     ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 
+add_test(NAME compat_slow_edges
+    COMMAND python3 -B -m pytest -q -s -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_slow_edges.py)
+set_tests_properties(compat_slow_edges PROPERTIES LABELS compat TIMEOUT 2400 COST 500
+    ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian;CLOCK_SHIFT=$<TARGET_FILE:clock_shift>")
+
 add_test(NAME compat_senders
     COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/senders/test_senders.py)
 set_tests_properties(compat_senders PROPERTIES LABELS compat TIMEOUT 3600

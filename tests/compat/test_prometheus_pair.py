@@ -45,6 +45,7 @@ class Target(http.server.ThreadingHTTPServer):
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             problems = self.server.problems
+            self.server.scrapes += 1
             if self.path == "/flaky" and self.server.failures > 0:
                 self.server.failures -= 1
                 self.send_error(503)
@@ -59,7 +60,7 @@ class Target(http.server.ThreadingHTTPServer):
 
     def __init__(self):
         super().__init__((HOST, 0), self.Handler)
-        self.problems, self.failures = set(), 0
+        self.problems, self.failures, self.scrapes = set(), 0, 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
@@ -118,7 +119,7 @@ class Site(Cluster):
 
     def act(self, name, action, body):
         node = wait_for("the paging node", PATIENCE_S, lambda: self.duty_holder("fra1"))
-        incident = next(p["body"]["tocsin"]["incident"] for p in self.receiver.pages() if p["body"]["groupLabels"].get("alertname") == name)
+        incident = [p["body"]["tocsin"]["incident"] for p in self.receiver.pages() if p["body"]["groupLabels"].get("alertname") == name][-1]
         assert self.ask(node, f"/api/v1/incidents/{incident}/{action}", body)[0] in (200, 202)
 
     def acknowledged(self, node):

@@ -140,6 +140,11 @@ static void print_answer(struct json_object *o)
         print_line(state_of(it.o)->label, state_of(it.o)->color, am_text_of(it.o, "problem"));
         print_action(am_text_of(it.o, "action"));
     }
+    JSON_EACH (am_list_of(o, "notes"), it) {
+        printf("\n");
+        print_line("NOTE", CLI_PLAIN, am_text_of(it.o, "note"));
+        print_action(am_text_of(it.o, "action"));
+    }
     table_init(&t, columns, ARRAY_SIZE(columns));
     JSON_EACH (checks, it) {
         table_add(&t, am_text_of(it.o, "title"));

@@ -1,7 +1,6 @@
 #include "common/core/alerts/replica_reports.h"
 
 #include "common/base/hash.h"
-#include "common/core/escalation/stale_state.h"
 
 #include <string.h>
 
@@ -73,19 +72,33 @@ static bool supersedes(const struct replica_reports *r, size_t at,
            r->v[i].starts_wall_ms < post->starts_wall_ms;
 }
 
-/* Returns the state of a post whose endsAt has not passed. An evaluator moves endsAt backward only
- * to resolve the alert. */
-static enum replica_state unexpired_state(const struct replica_report *old,
-                                          const struct replica_report *post, struct now now)
+/* Compares a post whose endsAt has not passed with the replica's last report. An evaluator moves
+ * endsAt backward only to resolve the alert. */
+static void compare_ends(const struct replica_report *old, struct replica_report *post,
+                         struct now now)
 {
     int64_t left_ms = post->until_mono_ms - now.mono_ms;
-    bool repeats_end = post->ends_wall_ms == old->ends_wall_ms && old->state >= REPLICA_ENDING;
+    bool repeats_end = post->ends_wall_ms == old->ends_wall_ms &&
+                       (old->state >= REPLICA_ENDING || old->is_moved_back);
 
     if (post->ends_wall_ms >= old->ends_wall_ms && !repeats_end)
-        return REPLICA_FIRING;
-    if (left_ms <= EARLY_RESOLVE_MAX_MS)
-        return REPLICA_RESOLVED;
-    return left_ms <= RESOLVE_AHEAD_MAX_MS ? REPLICA_ENDING : REPLICA_FIRING;
+        return;
+    if (left_ms <= EARLY_RESOLVE_MAX_MS || (repeats_end && old->state == REPLICA_RESOLVED)) {
+        post->state = REPLICA_RESOLVED;
+        return;
+    }
+    post->state = left_ms <= DELAYED_RESOLVE_MAX_MS ? REPLICA_ENDING : REPLICA_FIRING;
+    post->is_moved_back = true;
+    post->moved_back_mono_ms =
+        repeats_end && old->is_moved_back ? old->moved_back_mono_ms : now.mono_ms;
+}
+
+/* Returns when the report becomes a resolve, or TIME_NEVER. A peer watches its own reports, and
+ * after a restart, the replica's repeat resolves the alert. */
+static int64_t delayed_resolve_mono(const struct replica_report *report)
+{
+    return report->state == REPLICA_ENDING && report->is_moved_back ? report->until_mono_ms
+                                                                    : TIME_NEVER;
 }
 
 /* Prometheus sets endsAt four resend delays ahead. It resends at the first evaluation after that
@@ -137,14 +150,16 @@ static bool is_new_resolve(const struct replica_reports *r, size_t at,
 }
 
 struct replica_update replica_reports_post(struct replica_reports *r, struct replica_report post,
-                                           struct now now)
+                                           bool is_resolved, struct now now)
 {
     size_t at = find(r, &post);
     const struct replica_report *old = at < r->n ? &r->v[at] : NULL;
     struct replica_update u = {0};
 
     if (post.state == REPLICA_FIRING && old != NULL)
-        post.state = unexpired_state(old, &post, now);
+        compare_ends(old, &post, now);
+    if (post.state == REPLICA_ENDING && is_resolved)
+        post.state = REPLICA_RESOLVED;
     post.heard_mono_ms = now.mono_ms;
     post.two_resends_ms = two_resends_ms(old, &post, now);
     u.resolves = post.state == REPLICA_RESOLVED;
@@ -216,6 +231,54 @@ int64_t replica_reports_until_mono(const struct replica_reports *r)
             until_ms = max_i64(until_ms, r->v[i].until_mono_ms);
     }
     return until_ms;
+}
+
+int64_t replica_reports_next_end_mono(const struct replica_reports *r)
+{
+    int64_t next_ms = TIME_NEVER;
+
+    for (size_t i = 0; i < r->n; i++)
+        next_ms = min_i64(next_ms, delayed_resolve_mono(&r->v[i]));
+    return next_ms;
+}
+
+/* The start of another replica's firing shows only what time it is on the senders' clocks. */
+static bool starts_after_end(const struct replica_report *post, const struct replica_report *report)
+{
+    if (post->starts_wall_ms < report->ends_wall_ms || report->state == REPLICA_RESOLVED)
+        return false;
+    return report->state == REPLICA_ENDING ||
+           (report->is_moved_back && post->sender == report->sender);
+}
+
+const struct replica_report *replica_reports_resolve_ended(struct replica_reports *r,
+                                                           const struct replica_report *post,
+                                                           struct now now)
+{
+    const struct replica_report *latest = NULL;
+
+    for (struct replica_report *report = r->v; report < r->v + r->n; report++) {
+        if (delayed_resolve_mono(report) > now.mono_ms &&
+            (post == NULL || !starts_after_end(post, report)))
+            continue;
+        report->state = REPLICA_RESOLVED;
+        if (latest == NULL || report->ends_wall_ms > latest->ends_wall_ms)
+            latest = report;
+    }
+    return latest;
+}
+
+int64_t replica_reports_last_firing_mono(const struct replica_reports *r)
+{
+    int64_t last_ms = INT64_MIN;
+
+    for (const struct replica_report *report = r->v; report < r->v + r->n; report++) {
+        if (report->is_moved_back)
+            last_ms = max_i64(last_ms, report->moved_back_mono_ms);
+        else if (report->state != REPLICA_RESOLVED)
+            last_ms = max_i64(last_ms, report->heard_mono_ms);
+    }
+    return last_ms;
 }
 
 bool replica_reports_await(struct replica_reports *r, struct now now)

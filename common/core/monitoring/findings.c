@@ -76,6 +76,13 @@ void findings_write(struct json_writer *w, const struct findings *f)
         }
     }
     json_close_array(w);
+    json_key_array(w, "notes");
+    VEC_EACH (f, const struct finding, it) {
+        if (it->state == CHECK_OK)
+            JSON_OBJECT(w, KV("check", check_names[it->check]), KV("note", it->problem),
+                        KV("action", it->action));
+    }
+    json_close_array(w);
 }
 
 static unsigned find_name(const char *const *names, size_t n, struct str name, unsigned fallback)
@@ -100,6 +107,14 @@ void findings_read(struct findings *f, const struct json_view *o)
             findings_add(f, find_name(check_names, CHECKS, check, CHECK_NODES),
                          find_name(state_names, CHECK_STATES, state, CHECK_UNKNOWN), action.p, "%s",
                          problem.p);
+    }
+    JSON_VIEW_EACH (json_view_find(o, STR("notes")), it) {
+        struct str check = STR_EMPTY, note = STR_EMPTY, action = STR_EMPTY;
+
+        if (JSON_GET(it, NULL, INTO("check", &check), INTO("note", &note),
+                     INTO("action", &action)) == 0)
+            findings_add(f, find_name(check_names, CHECKS, check, CHECK_NODES), CHECK_OK, action.p,
+                         "%s", note.p);
     }
 }
 

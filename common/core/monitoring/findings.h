@@ -55,13 +55,14 @@ const char *check_name(enum check c);
 const char *check_state_name(enum check_state s);
 
 /* Adds a finding whose problem is given by `fmt`, unless another node has reported the same
- * problem. `action` is what the operator should do next. */
+ * problem. `action` is what the operator should do next. A finding with CHECK_OK is a note, which
+ * changes no state. */
 void findings_add(struct findings *f, enum check check, enum check_state state, const char *action,
                   const char *fmt, ...) PRINTF_LIKE(5, 6);
 /* Returns the state of the check's worst finding. */
 enum check_state findings_state(const struct findings *f, enum check check);
-/* Writes the array "problems", worst first. findings_read adds the findings in an object's array.
- */
+/* Writes the arrays "problems", worst first, and "notes". findings_read adds the findings in those
+ * arrays of an object. */
 void findings_write(struct json_writer *w, const struct findings *f);
 void findings_read(struct findings *f, const struct json_view *o);
 

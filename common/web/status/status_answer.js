@@ -13,6 +13,7 @@ import { badge, banner, button, panel, refreshView, table } from "../lib/ui.js";
  * @property {string} checked_at
  * @property {{name: string, title: string, state: State, summary: string}[]} checks
  * @property {{state: State, problem: string, action: string}[]} problems
+ * @property {{note: string, action: string}[]} [notes]
  * @property {Member[]} nodes
  * @property {Site[]} sites
  * @property {{name: string, site: string, last_delivered_at?: string}[]} receivers
@@ -44,7 +45,7 @@ async function checkAgain() {
 }
 
 /** @param {Answer} answer */
-export function answerPanels({ state, summary, checked_at: checkedAt, checks, problems, receivers }) {
+export function answerPanels({ state, summary, checked_at: checkedAt, checks, problems, notes = [], receivers }) {
   return [
     banner(lookOf(state)[1], element("strong", { id: "verdict" }, `${lookOf(state)[0]}: ${summary}`), " Checked ", when(checkedAt), "."),
     ...(problems.length ? [panel("Problems", [table("Problems", [
@@ -52,6 +53,10 @@ export function answerPanels({ state, summary, checked_at: checkedAt, checks, pr
       { name: "Problem", kind: "bare wide", cell: p => element("div", { class: "text" }, p.problem) },
       { name: "Next step", kind: "wide", cell: p => element("div", { class: "text" }, p.action) },
     ], problems)])] : []),
+    ...(notes.length ? [panel("Notes", [table("Notes", [
+      { name: "Note", kind: "bare wide", cell: n => element("div", { class: "text" }, n.note) },
+      { name: "Next step", kind: "wide", cell: n => element("div", { class: "text" }, n.action) },
+    ], notes)])] : []),
     panel("Checks", [table("Checks", [
       { name: "Check", kind: "bare", cell: c => element("strong", {}, c.title) },
       { name: "State", kind: "bare", cell: c => badgeOf(c.state) },

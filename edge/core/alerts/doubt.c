@@ -13,11 +13,17 @@ struct resolved_firing {
     int64_t starts_wall_ms, ends_wall_ms;
 };
 
+/* The last resolve that took effect later than its sender posted it. */
+struct delayed_resolve {
+    int64_t at_mono_ms, by_ms;
+};
+
 struct tracked_alert {
     struct alert *alert;
     struct replica_reports reports;
     int64_t ends_mono_ms;   /* See doubt_ends_mono. Unused while it is reported firing. */
-    struct heap_node timer; /* The end of that state, or of the wait for a replica. */
+    struct heap_node timer; /* The end of that state, of the wait for a replica, or of a report. */
+    struct delayed_resolve delayed;
     struct paging_times times;
     struct resolved_firing resolved;
     bool unsaved;
@@ -104,6 +110,7 @@ static void set_timer(struct edge *e, struct tracked_alert *t)
     int64_t at_ms = min_i64(replica_reports_awaited_until_mono(&t->reports),
                             state_of(t->alert) != DOUBT_NONE ? t->ends_mono_ms : TIME_NEVER);
 
+    at_ms = min_i64(at_ms, replica_reports_next_end_mono(&t->reports));
     if (at_ms == TIME_NEVER)
         heap_remove(&edge_modules(e)->doubts->timers, &t->timer);
     else
@@ -194,6 +201,27 @@ static enum alert_change on_report(struct edge *e, struct tracked_alert *t,
     return ALERT_RESOLVED;
 }
 
+/* M1: applies the moved-back ends that have proved to be resolves, as if they were posted now.
+ * Returns ALERT_IGNORED if nothing has changed for paging. */
+static enum alert_change resolve_ended(struct edge *e, struct tracked_alert *t,
+                                       const struct replica_report *post, struct now now)
+{
+    const struct replica_report *last = replica_reports_resolve_ended(&t->reports, post, now);
+    enum alert_change change;
+
+    if (last == NULL)
+        return ALERT_IGNORED;
+    t->delayed = (struct delayed_resolve){
+        now.mono_ms, now.mono_ms - replica_reports_last_firing_mono(&t->reports)};
+    t->alert->is_later = false;
+    change = on_put(t, t->alert->firing ? ALERT_REFRESH : ALERT_QUIET,
+                    &(struct alert_input){.ends_wall_ms = last->ends_wall_ms}, true);
+    change =
+        on_report(e, t, change, (struct replica_update){.changed = true, .new_resolve = true}, now);
+    set_timer(e, t);
+    return change;
+}
+
 /* A repeat is recognized by its end time alone, because the clock may have been set back since. */
 static bool repeats_early_resolve(const struct edge *e, const struct alert *a,
                                   const struct alert_input *in)
@@ -276,6 +304,20 @@ int64_t doubt_replicas_confused_mono(const struct edge *e)
     return edge_modules(e)->doubts->confused_mono_ms;
 }
 
+enum alert_change doubt_before_post(struct edge *e, const struct alert *a,
+                                    const struct engine_request *r, const struct alert_input *in,
+                                    struct now now)
+{
+    if (in->starts_wall_ms <= paging_starts_wall_ms(e, a) ||
+        !sender_is_evaluator(r->user_agent, in->generator_url))
+        return ALERT_IGNORED;
+    return resolve_ended(
+        e, entry_of(e, a),
+        &(struct replica_report){.sender = replica_sender(r->from, in->generator_url),
+                                 .starts_wall_ms = in->starts_wall_ms},
+        now);
+}
+
 enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_change change,
                                 const struct engine_request *r, const struct alert_input *in,
                                 struct now now)
@@ -299,8 +341,11 @@ enum alert_change doubt_on_post(struct edge *e, struct alert *a, enum alert_chan
         a->new_firing = true;
         t->reports.n = 0;
     }
-    struct replica_update u = replica_reports_post(&t->reports, post, now);
+    bool is_resolved = !a->kept_firing && (change == ALERT_REFIRED || t->times.ends_wall_ms != 0);
+    struct replica_update u = replica_reports_post(&t->reports, post, is_resolved, now);
 
+    if (t->reports.v[0].state == REPLICA_ENDING)
+        set_timer(e, t);
     return on_report(e, t, on_put(t, change, in, u.resolves), u, now);
 }
 
@@ -342,12 +387,16 @@ static void confirm_gap(struct edge *e, struct tracked_alert *t, struct now now)
         set_timer(e, t);
 }
 
-struct alert *doubt_expire(struct edge *e, struct now now)
+struct alert *doubt_expire(struct edge *e, struct now now, enum alert_change *ret_change)
 {
     while (doubt_next_ms(e) <= now.mono_ms) {
         struct tracked_alert *t =
             CONTAINER_OF(heap_first(&edge_modules(e)->doubts->timers), struct tracked_alert, timer);
 
+        *ret_change = resolve_ended(e, t, NULL, now);
+        if (*ret_change != ALERT_IGNORED)
+            return t->alert;
+        *ret_change = ALERT_TIMED_OUT;
         if (replica_reports_awaited_until_mono(&t->reports) <= now.mono_ms) {
             confirm_gap(e, t, now);
             return t->alert;
@@ -386,6 +435,13 @@ int64_t paging_starts_wall_ms(const struct edge *e, const struct alert *a)
 int64_t paging_ends_wall_ms(const struct edge *e, const struct alert *a)
 {
     return a->resolved_early ? entry_of(e, a)->times.ends_wall_ms : a->ends_wall_ms;
+}
+
+int64_t paging_resolve_delay_ms(const struct edge *e, const struct alert *a, struct now now)
+{
+    const struct delayed_resolve *d = a->has_reports ? &entry_of(e, a)->delayed : NULL;
+
+    return d != NULL && d->at_mono_ms == now.mono_ms && !alert_fires_for_paging(a) ? d->by_ms : 0;
 }
 
 static void grant_grace(struct edge *e, struct tracked_alert *t, struct now now)

@@ -20,6 +20,11 @@ void edge_doubts_free(struct edge_doubts *t);
 /* Sets whether the edge has lost all its peers and all global nodes. If so, doubt_on_post can set
  * alert.new_firing, which the caller must forward and reset. */
 void doubt_set_isolated(struct edge *e, bool is_isolated);
+/* Call this before alerts_put for an alert with reports. The post's start can show that an earlier
+ * post was a resolve (M1). Returns what that means for paging, or ALERT_IGNORED. */
+enum alert_change doubt_before_post(struct edge *e, const struct alert *a,
+                                    const struct engine_request *r, const struct alert_input *in,
+                                    struct now now);
 /* Records a post that alerts_put has applied with the result `change`. Call it before
  * edge_alert_changed. Returns what the post means for paging, where the end of a doubt is
  * ALERT_RESOLVED. */
@@ -45,8 +50,9 @@ void doubt_restore(struct edge *e, struct alert *a, const struct row_reports *ro
 void doubt_forget(struct edge *e, struct alert *a);
 
 /* Ends the doubts that have lasted for reopen_window. Returns the next alert that was kept firing
- * and has now expired, or whose gap is now confirmed. Returns NULL if there is none. */
-struct alert *doubt_expire(struct edge *e, struct now now);
+ * and has now expired, whose gap is now confirmed, or whose moved-back end has arrived. Returns
+ * NULL if there is none. */
+struct alert *doubt_expire(struct edge *e, struct now now, enum alert_change *ret_change);
 int64_t doubt_next_ms(const struct edge *e);
 
 /* ---- queries ---- */
@@ -61,6 +67,8 @@ int64_t doubt_ends_mono(const struct edge *e, const struct alert *a);
 /* Return the alert's startsAt and endsAt for paging (see struct paging_times). */
 int64_t paging_starts_wall_ms(const struct edge *e, const struct alert *a);
 int64_t paging_ends_wall_ms(const struct edge *e, const struct alert *a);
+/* If the alert resolves in this step, returns how long ago its sender posted that resolve. */
+int64_t paging_resolve_delay_ms(const struct edge *e, const struct alert *a, struct now now);
 /* Returns the reports for the alert's row, or NULL if it has none. */
 const struct row_reports *doubt_row(const struct edge *e, const struct alert *a, struct now now,
                                     struct arena *arena);

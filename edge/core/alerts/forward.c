@@ -89,6 +89,7 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                                  suppressed.n > 0 ? edge_suppress_until(e, a, now, out_arena(out))
                                                   : 0,
                              .is_copy = alert_fires_for_paging(a) && a->from_peer,
+                             .delay_ms = paging_resolve_delay_ms(e, a, now),
                              .in_doubt = a->in_doubt,
                              .gap_confirmed = a->gap_confirmed,
                              .new_firing = a->new_firing};

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "common/base/now.h"
+#include "common/core/alerts/alert_table.h"
 
 struct alert;
 struct arena;
@@ -22,6 +23,9 @@ struct alert_hooks {
     void (*on_rows_lost)(struct edge *e, struct out *out);
     /* Called when a firing alert could not be forwarded because the spool is full. */
     void (*on_spool_full)(struct edge *e, const struct alert *a, struct now now);
+    /* Called when an earlier post has become a resolve, before it is forwarded. */
+    void (*on_delayed_resolve)(struct edge *e, struct alert *a, enum alert_change change,
+                               struct now now, struct out *out);
     /* Returns this edge's position in the cluster, or 0 without a cluster. */
     size_t (*cluster_position)(const struct edge *e);
     /* Returns the global tier's reopen_window. */

@@ -5,6 +5,7 @@
 #include "common/core/alerts/sender_clock_stats.h"
 #include "common/core/api/api_v2_common.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "common/core/monitoring/findings.h"
 #include "edge/core/node/node.h"
 
 #include <stdlib.h>
@@ -34,7 +35,7 @@ void edge_senders_identify(const struct engine_request *r, struct api_post *post
         post->v[i].from_prometheus = from_prometheus;
 }
 
-enum finding { FINE, EXPIRED_RECENTLY, EXPIRED_LONG_AGO, EXTENDED, STARTS_IN_FUTURE };
+enum clock_finding { FINE, EXPIRED_RECENTLY, EXPIRED_LONG_AGO, EXTENDED, STARTS_IN_FUTURE };
 
 static const struct {
     const char *message, *cause;
@@ -54,7 +55,8 @@ static const struct {
          "the Prometheus server's clock is ahead, or this edge's clock is behind"},
 };
 
-static enum finding examine(const struct alert_input *in, const struct alert *a, struct now now)
+static enum clock_finding examine(const struct alert_input *in, const struct alert *a,
+                                  struct now now)
 {
     int64_t late_ms = now.wall_ms - in->ends_wall_ms;
 
@@ -74,7 +76,7 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
                          struct out *out)
 {
     struct edge_senders *senders = edge_modules(e)->senders;
-    enum finding finding = examine(in, a, now);
+    enum clock_finding finding = examine(in, a, now);
     bool ahead = finding == STARTS_IN_FUTURE;
     int64_t offset_ms = (ahead ? in->starts_wall_ms : in->ends_wall_ms) - now.wall_ms;
     struct sender *s;
@@ -100,6 +102,22 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
             KV("user_agent", str_sub(r->user_agent, 0, USER_AGENT_SHOWN_BYTES)),
             KV("alertname", labels_get(in->labels, STR("alertname"))), KV("offset_ms", offset_ms),
             KV("likely_cause", findings[finding].cause));
+}
+
+void edge_senders_findings(const struct edge *e, const char *node, struct now now,
+                           struct findings *f)
+{
+    const struct senders *table = &edge_modules(e)->senders->table;
+
+    for (const struct sender *s = table->v; s < table->v + table->n; s++) {
+        if (now.mono_ms < s->ahead_until_mono_ms && s->ahead_ms > 0)
+            findings_add(f, CHECK_CLOCKS, CHECK_OK,
+                         "Repair the time synchronization on the machine whose clock is wrong.",
+                         "In the last hour, the clock of the Prometheus server at %s was at least "
+                         "%s ahead of that of %s, so its alerts resolved late.",
+                         s->host[0] != '\0' ? s->host : s->address,
+                         findings_duration(f->arena, s->ahead_ms), node);
+    }
 }
 
 void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now now)

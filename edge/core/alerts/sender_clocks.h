@@ -7,6 +7,7 @@ struct alert;
 struct alert_input;
 struct api_post;
 struct edge;
+struct findings;
 struct edge_senders;
 struct engine_request;
 struct metrics;
@@ -23,3 +24,6 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
                          const struct alert_input *in, const struct alert *a, struct now now,
                          struct out *out);
 void edge_senders_metrics(const struct edge *e, struct metrics *m, struct now now);
+/* Adds a note for each Prometheus server whose clock is ahead. `node` names this edge. */
+void edge_senders_findings(const struct edge *e, const char *node, struct now now,
+                           struct findings *f);

@@ -326,6 +326,7 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
         size_t n, cap;
     } lapsed = {0};
     struct inhibit_result verdict;
+    enum alert_change change;
     struct alert *a;
 
     while ((a = alerts_expire(edge_alerts(e), now)) != NULL) {
@@ -341,8 +342,11 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
     VEC_EACH (&lapsed, struct alert *, source)
         edge_mute_alert(e, *source, now, out_arena(out));
     VEC_CLEAR(&lapsed);
-    while ((a = doubt_expire(e, now)) != NULL)
-        edge_paging_changed(e, a, ALERT_TIMED_OUT, now, out);
+    while ((a = doubt_expire(e, now, &change)) != NULL) {
+        if (change == ALERT_RESOLVED)
+            edge_alert_hooks(e)->on_delayed_resolve(e, a, change, now, out);
+        edge_paging_changed(e, a, change, now, out);
+    }
     if (now.mono_ms >= edge_modules(e)->transitions->unrefreshed_until_mono_ms)
         end_wait(e, now);
 }

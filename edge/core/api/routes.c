@@ -230,6 +230,18 @@ static void handle_posted(struct edge *e, const struct engine_request *r,
         (void)edge_monitors_refreshed(e, in->labels, now);
 }
 
+/* M1: ends the alert's previous firing if the post shows that it has resolved. */
+static void end_previous_firing(struct edge *e, const struct engine_request *r,
+                                const struct alert_input *in, struct now now, struct out *out)
+{
+    struct alert *a = alerts_find(edge_alerts(e), in->fp);
+    enum alert_change change =
+        a != NULL && a->has_reports ? doubt_before_post(e, a, r, in, now) : ALERT_IGNORED;
+
+    if (change != ALERT_IGNORED)
+        edge_paging_changed(e, a, change, now, out);
+}
+
 /* Applies the posted alerts. Returns the transaction that the response must wait for, or 0 if there
  * is none. This can be an earlier transaction, because a repeated alert must also wait until its
  * original transition is committed. */
@@ -246,6 +258,7 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
 
         if (!admit_alertname(e, from, &post->v[i], out))
             continue;
+        end_previous_firing(e, r, &post->v[i], now, out);
         if (alerts_put(edge_alerts(e), &post->v[i], now, &a, &change) < 0) {
             OUT_LOG(out, LOG_ERROR, "alerts",
                     "dropped an alert because a different alert has the same fingerprint",

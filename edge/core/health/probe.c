@@ -6,6 +6,7 @@
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/receiver_report.h"
 #include "common/core/roster/address_hashes.h"
+#include "edge/core/alerts/sender_clocks.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/first_alert.h"
@@ -203,6 +204,7 @@ static struct str report(struct edge *e, struct str request, struct now now, str
     check_spelling(edge_config(e), &f);
     probe_write_paths(e, request, now, w);
     probe_check_senders(e, now, &f, w);
+    edge_senders_findings(e, node, now, &f);
     edge_monitors_findings(e, &f);
     findings_write(w, &f);
     VEC_CLEAR(&f);

@@ -363,6 +363,10 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
 {
     const struct spool_resolve *last = spool_last_resolve(s, c->fp, now);
     struct kept_row *older = spool_find_newest(s, c->fp);
+    /* A resolve cannot precede its episode. */
+    int64_t delay_ms = older != NULL && older->firing
+                           ? min_i64(c->delay_ms, now.mono_ms - older->first_seen_mono_ms)
+                           : c->delay_ms;
     struct kept_row fields = {
         .seq = s->high + 1,
         .kind = c->kind.n > 0 ? c->kind : SPOOL_EPISODE,
@@ -376,8 +380,8 @@ static uint64_t append_change(struct spool *s, const struct spool_change *c, str
         .starts_wall_ms = c->starts_wall_ms == WALL_ABSENT ? 0 : c->starts_wall_ms,
         .transitions = 1,
         .chain = {.gap_ms = SPOOL_NO_GAP, .new_firing = c->firing && c->new_firing},
-        .end = {.wall_ms = now.wall_ms,
-                .mono_ms = now.mono_ms,
+        .end = {.wall_ms = now.wall_ms - delay_ms,
+                .mono_ms = now.mono_ms - delay_ms,
                 .in_doubt = !c->firing && c->in_doubt,
                 .expired = strcmp(c->reason, "timeout") == 0},
         .flood = flood_key_of(labels_get(c->labels, STR("team")),

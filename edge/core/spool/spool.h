@@ -111,7 +111,8 @@ struct spool_change {
     int64_t suppressed_until_wall_ms;     /* The end of the silence or time interval, or 0. */
     bool is_copy;                         /* The alert came from a peer. */
     struct str report;                    /* For a probe, a JSON object. Otherwise empty. */
-    bool in_doubt;                        /* The resolve is in doubt (M1). */
+    int64_t delay_ms;   /* The resolve was posted this long ago, and its gap began then (M1). */
+    bool in_doubt;      /* The resolve is in doubt (M1). */
     bool gap_confirmed; /* The previous resolve, which was in doubt, has proved true. */
     bool new_firing;    /* Opens a new episode and a new chain, even if the alert is firing. */
 };

@@ -186,6 +186,8 @@ struct str status_answer(const struct global *g, const struct status_reports *re
     answer_check_on_call(&t);
     answer_check_absences(&t);
     t.summaries[CHECK_VERSIONS] = t.version;
+    if (t.f.counts[CHECK_CLOCKS][CHECK_OK] > 0)
+        t.summaries[CHECK_CLOCKS] = STR("some differ; see the notes");
     t.summaries[CHECK_CERTIFICATES] =
         t.expires_ms == TIME_NEVER
             ? STR("none")

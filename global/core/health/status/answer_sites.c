@@ -1,4 +1,5 @@
 #include "common/base/vec.h"
+#include "common/core/alerts/replica_reports.h"
 #include "common/core/model/cert_identity.h"
 #include "common/core/monitoring/post_sample.h"
 #include "global/core/cluster/sites/clock_skew.h"
@@ -176,11 +177,12 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
                      "Check that all edges of the site are running, that their cluster port is "
                      "open, and that peers.expected is correct.",
                      "The cluster of %s lacks %lu of the expected edges.", name, missing);
-    if (s->ahead_ms >= CLOCKS_AGREE_MS || s->ahead_ms <= -CLOCKS_AGREE_MS)
-        findings_add(&t->f, CHECK_CLOCKS, CHECK_WARNING,
+    if (llabs(s->ahead_ms) > EARLY_RESOLVE_MAX_MS)
+        findings_add(&t->f, CHECK_CLOCKS,
+                     llabs(s->ahead_ms) >= CLOCKS_AGREE_MS ? CHECK_WARNING : CHECK_OK,
                      "Repair the time synchronization on the machine whose clock is wrong.",
                      "The clock of %s is %s %s that of global node %s.", name,
-                     findings_duration(t->a, llabs(s->ahead_ms)),
+                     findings_duration(t->a, llabs(s->ahead_ms) + MS_PER_S / 2),
                      s->ahead_ms > 0 ? "ahead of" : "behind", t->reports->v[s->node].name.p);
     findings_read(&t->f, s->probe);
     answer_note_paths(t, s->site, s->probe);

@@ -682,6 +682,115 @@ static void edges_that_each_receive_one_replica_agree(void **state)
 #define EDGE_TEST(f) cmocka_unit_test_setup_teardown(f, start_edge, stop_edge)
 #define CLUSTER_TEST(f) cmocka_unit_test_setup_teardown(f, start_cluster, stop_cluster)
 
+/* ---- resolves that are up to a minute ahead, because this edge's clock is slow ---- */
+
+static const int64_t offsets_ms[] = {8 * MS_PER_S, 20 * MS_PER_S, 45 * MS_PER_S, MS_PER_MIN};
+
+static void fire_ahead(struct driver *d, struct replica *r, int64_t ahead_ms)
+{
+    r->starts_ms = d->now.wall_ms + ahead_ms;
+    r->valid_ms = VALID_MS + ahead_ms;
+    fire(d, r);
+}
+
+static void a_moved_back_end_resolves_the_alert_when_it_arrives(void **state)
+{
+    struct driver *d = *state;
+
+    for (size_t i = 0; i < ARRAY_SIZE(offsets_ms); i++) {
+        struct replica r = prometheus("Down", "10.0.0.1");
+
+        fire_ahead(d, &r, offsets_ms[i]);
+        driver_advance(d, 70 * MS_PER_S);
+        end_ahead(d, &r, offsets_ms[i]);
+        driver_advance(d, MS_PER_S);
+        repeat(d, &r);
+        driver_advance(d, offsets_ms[i] - MS_PER_S - 1);
+        assert_forwarded(d, "Down", "firing");
+        driver_advance(d, 1);
+        assert_forwarded(d, "Down", "resolved");
+        assert_true(shows(d, "/api/v2/alerts", "\"Down\"")); /* As in Alertmanager. */
+        driver_advance(d, 5 * MS_PER_S);
+        fire_ahead(d, &r, offsets_ms[i]);
+        assert_int_equal(row_of(d, "Down").chain.gap_ms, offsets_ms[i] + 5 * MS_PER_S);
+        driver_advance(d, 2 * VALID_MS);
+    }
+}
+
+static void a_later_start_shows_that_a_moved_back_end_was_a_resolve(void **state)
+{
+    struct driver *d = *state;
+
+    for (int64_t ahead_ms = 20 * MS_PER_S; ahead_ms < 2 * MS_PER_MIN; ahead_ms += 25 * MS_PER_S) {
+        struct replica r = prometheus("Down", "10.0.0.1");
+
+        fire_ahead(d, &r, ahead_ms);
+        driver_advance(d, 2 * MS_PER_MIN);
+        end_ahead(d, &r, ahead_ms);
+        driver_advance(d, 18 * MS_PER_S);
+        assert_forwarded(d, "Down", "firing");
+        fire_ahead(d, &r, ahead_ms);
+        assert_int_equal(row_of(d, "Down").chain.gap_ms, 18 * MS_PER_S);
+        assert_false(row_of(d, "Down").chain.gap_in_doubt);
+        assert_int_equal(row_of(d, "Down").starts_wall_ms, r.starts_ms);
+        driver_advance(d, 3 * VALID_MS);
+    }
+}
+
+/* vmalert with an interval of 10 seconds sets endsAt 40 seconds ahead. */
+static void a_later_end_cancels_a_moved_back_one(void **state)
+{
+    struct replica r = prometheus("Down", "10.0.0.1");
+    struct driver *d = *state;
+
+    fire(d, &r);
+    for (int i = 0; i < 30; i++) {
+        end_ahead(d, &r, (i % 3 == 2 ? 25 : 40) * MS_PER_S);
+        driver_advance(d, 10 * MS_PER_S);
+        assert_int_equal(row_of(d, "Down").transitions, 1);
+    }
+}
+
+static void one_replicas_moved_back_end_stays_in_doubt(void **state)
+{
+    struct driver *d = *state;
+
+    for (size_t i = 0; i < ARRAY_SIZE(offsets_ms); i++) {
+        PAIR("Down");
+
+        fire_ahead(d, &a, offsets_ms[i]);
+        fire_ahead(d, &b, offsets_ms[i]);
+        driver_advance(d, 30 * MS_PER_S);
+        end_ahead(d, &b, offsets_ms[i]);
+        driver_advance(d, 18 * MS_PER_S);
+        fire_ahead(d, &b, offsets_ms[i]);
+        assert_true(row_of(d, "Down").chain.gap_in_doubt);
+        driver_advance(d, 3 * VALID_MS);
+    }
+}
+
+static void the_gap_of_a_pair_begins_with_its_last_moved_back_end(void **state)
+{
+    struct driver *d = *state;
+
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(offsets_ms); i++) {
+        int64_t ahead_ms = offsets_ms[i / 2], lag_ms = i % 2 == 0 ? MS_PER_S : 12 * MS_PER_S;
+        PAIR("Down");
+
+        fire_ahead(d, &a, ahead_ms);
+        fire_ahead(d, &b, ahead_ms);
+        driver_advance(d, 70 * MS_PER_S);
+        end_ahead(d, &a, ahead_ms);
+        driver_advance(d, lag_ms);
+        end_ahead(d, &b, ahead_ms);
+        driver_advance(d, 25 * MS_PER_S);
+        fire_ahead(d, &a, ahead_ms);
+        assert_false(row_of(d, "Down").chain.gap_in_doubt);
+        assert_int_equal(row_of(d, "Down").chain.gap_ms, 25 * MS_PER_S);
+        driver_advance(d, 3 * VALID_MS);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -716,6 +825,11 @@ int main(void)
         CLUSTER_TEST(a_copy_follows_the_doubt_of_its_original),
         CLUSTER_TEST(a_copy_follows_an_early_resolve),
         CLUSTER_TEST(edges_that_each_receive_one_replica_agree),
+        EDGE_TEST(a_moved_back_end_resolves_the_alert_when_it_arrives),
+        EDGE_TEST(a_later_start_shows_that_a_moved_back_end_was_a_resolve),
+        EDGE_TEST(a_later_end_cancels_a_moved_back_one),
+        EDGE_TEST(one_replicas_moved_back_end_stays_in_doubt),
+        EDGE_TEST(the_gap_of_a_pair_begins_with_its_last_moved_back_end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
