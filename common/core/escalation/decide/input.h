@@ -130,6 +130,7 @@ struct decide_firings {
     int64_t reopened_ms;        /* When that end became known. */
     int64_t inhibited_until_ms; /* A source may still inhibit the next step until then, or 0. */
     int64_t group_wait_ends_ms; /* The first page waits for further firings until then, or 0. */
+    int64_t group_wait_ms;      /* The configured length of that wait. */
     struct only_unnamed only_unnamed;
     struct relapse relapse;
     struct steady_firing steady;
@@ -142,7 +143,7 @@ struct decide_sites {
     bool are_unreachable; /* If false, the remaining members are not used. */
     bool hold;            /* on_site_silent is `hold`. */
     bool were_heard;      /* A site has confirmed the alerts since the current step. */
-    int64_t silent_ms;    /* When the sites count as silent. */
+    int64_t silent_ms;    /* When the sites count as silent, or 0 if no page waits for that. */
 };
 
 /* How a resolved incident has ended. */

@@ -20,13 +20,20 @@ static int64_t spacing_ends_ms(const struct run_state *in)
     return steady->is_set ? min_i64(ends_ms, steady->since_ms + LASTING_FIRING_MS) : ends_ms;
 }
 
+/* M2: after an answer, the other sites get as long to fail as before a first page. */
+static int64_t new_firing_wait_ms(const struct run_state *in)
+{
+    if (in->holder.has_leading_wait)
+        return in->holder.wait_ms;
+    return max_i64(NEW_ALERTS_WAIT_MS, answers_stop_run(in->facts) ? in->firings.group_wait_ms : 0);
+}
+
 /* M2: a new firing gets time to resolve, and the pages for new firings are spaced, unless the
  * severity rose. */
 static int64_t new_firing_due_ms(const struct run_state *in, int64_t since_ms)
 {
     const struct incident_new_alerts *last = &in->facts->new_alerts;
-    int64_t due_ms =
-        since_ms + (in->holder.has_leading_wait ? in->holder.wait_ms : NEW_ALERTS_WAIT_MS);
+    int64_t due_ms = since_ms + new_firing_wait_ms(in);
 
     if (last->rounds <= last->earlier_rounds || in->severity_rose)
         return due_ms;

@@ -6,9 +6,9 @@
  * if the rule sets `ack_covers: incident`.
  *
  * Alerts that no ack covers are collected for the delay of the policy's leading `wait` step, or
- * else for NEW_ALERTS_WAIT_MS. Then `decide` starts a new run, as soon as the spacing of such runs
- * allows it (M2). That run may first page the user who acknowledged (M4). Once the new alerts have
- * resolved, an ack from an earlier run applies again. */
+ * else for the longer of NEW_ALERTS_WAIT_MS and group_wait. Then `decide` starts a new run, as soon
+ * as the spacing of such runs allows it (M2). That run may first page the user who acknowledged
+ * (M4). Once the new alerts have resolved, an ack from an earlier run applies again. */
 #pragma once
 
 #include "common/core/escalation/decide/decide.h"

@@ -33,6 +33,7 @@ static const struct json_field row_only_fields[] = {
     FIELD("was_source", inhibition.was_source, .optional = true),
     FIELD("flapping", flapping, .optional = true),
     FIELD("group_wait_from_ms", group_wait.began_wall_ms, .optional = true),
+    FIELD("group_wait_restarted", group_wait.has_restarted, .optional = true),
     FIELD("paused_at_ms", paused_wall_ms, .optional = true),
     FIELD("cause_gone_at_ms", outage.cause_gone_wall_ms, .optional = true),
     FIELD("suppressed_moved", standings.moved, .optional = true),

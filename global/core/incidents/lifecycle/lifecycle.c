@@ -139,6 +139,7 @@ static void fire_again(struct global *g, struct incident *i, const struct report
         gaps_close(i, gap.to_mono_ms);
     else if (i->activity.n == 0)
         gaps_close(i, gap.to_mono_ms - gap_ms);
+    group_wait_note_reopen(g, i);
     lifecycle_reopen(g, i, out);
 }
 

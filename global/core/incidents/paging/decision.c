@@ -185,8 +185,7 @@ static bool lost_sites_during_wait(const struct global *g, const struct incident
 {
     int64_t until_ms = group_wait_until_mono(g, i);
 
-    return i->facts.shared.at.step < 0 && until_ms != 0 &&
-           until_ms > unreachable_silent_mono(i) - node_config(g)->silent_after_ms;
+    return until_ms != 0 && until_ms > unreachable_silent_mono(i) - node_config(g)->silent_after_ms;
 }
 
 static void add_wake_up_input(const struct global *g, const struct incident *i,
@@ -198,15 +197,16 @@ static void add_wake_up_input(const struct global *g, const struct incident *i,
     in->firings.steady = i->steady;
     in->firings.inhibited_until_ms = incident_outranks(i) ? 0 : i->inhibition.wait_until_mono_ms;
     in->firings.group_wait_ends_ms = group_wait_until_mono(g, i);
+    in->firings.group_wait_ms = i->system == NULL ? node_config(g)->group_wait_ms : 0;
     in->urgency.hours_begin_ms = urgency_restart_mono(g, i, false);
     in->urgency.finished_hours_begin_ms = urgency_restart_mono(g, i, true);
     in->sites.are_unreachable =
         !i->facts.resolved && !in->firings.is_suppressed && incident_is_unreachable(g, i);
     if (!in->sites.are_unreachable)
         return;
-    in->sites.hold =
-        i->rule != NULL && i->rule->hold_on_site_silent && !lost_sites_during_wait(g, i);
-    in->sites.silent_ms = unreachable_silent_mono(i);
+    in->sites.hold = i->rule != NULL && i->rule->hold_on_site_silent &&
+                     !(i->facts.shared.at.step < 0 && lost_sites_during_wait(g, i));
+    in->sites.silent_ms = lost_sites_during_wait(g, i) ? 0 : unreachable_silent_mono(i);
     VEC_EACH (&i->firing_sites, const struct firing_site, first)
         in->sites.were_heard |= first->site->last_heard_mono_ms > i->step_received_mono_ms &&
                                 report_may_page(first->report) && !first->site->has_groups;

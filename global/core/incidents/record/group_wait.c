@@ -153,6 +153,16 @@ void group_wait_note_report(struct global *g, struct incident *i, const struct r
         count_from_report(g, i, report);
 }
 
+/* M2: a blip must not use up the wait of a later failure. The wait starts again only once, so that
+ * a flapping alert still pages. */
+void group_wait_note_reopen(struct global *g, struct incident *i)
+{
+    if (i->group_wait.has_restarted || group_wait_until_mono(g, i) == 0)
+        return;
+    group_wait_forget(g, i);
+    i->group_wait.has_restarted = true;
+}
+
 /* If the clock was set back, the time that has passed is unknown, so the wait ends. */
 void group_wait_restore(struct global *g, struct incident *i)
 {

@@ -17,7 +17,8 @@ struct report;
 struct group_wait {
     int64_t began_wall_ms; /* Stored. It is 0 until the incident has an unsuppressed alert. */
     int64_t began_mono_ms;
-    bool is_listed; /* The incident is in the node's list of recent waits. */
+    bool has_restarted; /* Stored. The incident has reopened before its first page. */
+    bool is_listed;     /* The incident is in the node's list of recent waits. */
     TAILQ_ENTRY(incident) link;
 };
 
@@ -25,6 +26,8 @@ struct group_waits *group_waits_new(void);
 
 /* Handles a change of a report that holds its incident open. */
 void group_wait_note_report(struct global *g, struct incident *i, const struct report *report);
+/* Call it when an incident reopens, before its reports are noted. */
+void group_wait_note_reopen(struct global *g, struct incident *i);
 void group_wait_restore(struct global *g, struct incident *i);
 /* Ends the wait early. */
 void group_wait_end(struct global *g, struct incident *i);

@@ -87,7 +87,7 @@ static void a_clock_that_is_set_back_does_not_extend_the_wait(void **state UNUSE
     }
 }
 
-static void a_reopening_does_not_wait_again(void **state UNUSED)
+static void only_the_first_reopening_waits_again(void **state UNUSED)
 {
     struct world w;
 
@@ -96,6 +96,11 @@ static void a_reopening_does_not_wait_again(void **state UNUSED)
     run(&w, 20);
     assert_int_equal(w.sent.n, 0);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .starts_ms = w.now.wall_ms);
+    run(&w, 20);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .episode = 3, .state = "resolved");
+    run(&w, 20);
+    assert_int_equal(w.sent.n, 0);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .episode = 5, .starts_ms = w.now.wall_ms);
     advance(&w, 0);
     assert_int_equal(pages_to(&w, PAGER), 1);
     world_clear(&w);
@@ -166,8 +171,9 @@ static void after_an_outage_the_first_page_waits_for_announced_updates(void **st
 
         start(&w, CONFIG);
         FIRE(&w, 1, .name = "A");
-        for (int second = 0; second < 50; second++)
+        for (int second = 0; second < 34; second++)
             advance(&w, MS_PER_S);
+        advance(&w, 900); /* The site returns just before the wait ends. */
         grant_with_high(&w, fra_e1, UUID_A, 2);
         advance(&w, 200);
         if (resolves)
@@ -185,7 +191,7 @@ int main(void)
         cmocka_unit_test(only_incidents_of_one_team_share_a_wait),
         cmocka_unit_test(a_restart_continues_the_wait),
         cmocka_unit_test(a_clock_that_is_set_back_does_not_extend_the_wait),
-        cmocka_unit_test(a_reopening_does_not_wait_again),
+        cmocka_unit_test(only_the_first_reopening_waits_again),
         cmocka_unit_test(a_suppressed_alert_does_not_use_up_the_wait),
         cmocka_unit_test(an_alarm_and_a_request_do_not_wait),
         cmocka_unit_test(a_target_ends_the_wait_of_its_source),
