@@ -464,6 +464,7 @@ static void fire_again(struct watch *w, const struct event *e)
     }
     w->is_open = true;
     w->reopened_at = w->now;
+    restart_group_wait(w);
     if (gap >= notice_due) {
         w->renewed_at = w->now;
         w->named = 0;

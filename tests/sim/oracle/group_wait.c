@@ -91,8 +91,11 @@ static void follow_alerts(struct watch *w)
         wait->latest = NEVER;
     wait->begins = w->audible != 0 && wait->latest == NEVER ? MAYBE : NO;
     if (w->audible != 0 && wait->began_at == 0)
-        *wait = (struct expected_wait){
-            .began_at = w->now, .earliest = NEVER, .latest = NEVER, .begins = counts};
+        *wait = (struct expected_wait){.began_at = w->now,
+                                       .earliest = NEVER,
+                                       .latest = NEVER,
+                                       .begins = counts,
+                                       .has_restarted = wait->has_restarted};
     EACH_IN (w->audible, a) {
         int ends = w->posts[a]->t + w->record->org.group_wait;
 
@@ -108,6 +111,25 @@ static bool skips_wait(const struct watch *w)
     if (w->declared.once || w->declared.verb == CREATE)
         return true;
     return w->level != NO_LEVEL || w->request != NULL || w->acknowledged_at >= w->opened_at;
+}
+
+/* M2: The first reopening before a page starts the wait again. A node may not have seen a gap that
+ * was brief or near a fault, and may have begun to page if the wait had ended before the gap. */
+void restart_group_wait(struct watch *w)
+{
+    struct expected_wait *wait = &w->group_wait;
+
+    if (wait->began_at == 0 || wait->has_restarted == YES || skips_wait(w))
+        return;
+    if (wait->has_restarted == NO && w->now - w->resolved_at > 1 &&
+        w->resolved_at + 1 < wait->earliest &&
+        is_view_certain(w->paths, w->opened_at - REOPEN_WINDOW_S, w->now))
+        *wait = (struct expected_wait){.has_restarted = YES};
+    else
+        *wait = (struct expected_wait){.began_at = w->now,
+                                       .earliest = wait->earliest,
+                                       .latest = NEVER,
+                                       .has_restarted = MAYBE};
 }
 
 static enum answer is_target(const struct watch *w)

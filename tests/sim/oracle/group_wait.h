@@ -11,6 +11,7 @@ struct expected_wait {
     enum answer begins;   /* Whether it begins in this second. */
     enum answer paging;   /* Whether the incident would page without the wait. */
     enum answer is_target;
+    enum answer has_restarted;
     bool is_source;
     bool is_received; /* All global nodes have had an unsuppressed alert of the incident. */
     int team;
@@ -26,6 +27,8 @@ struct watch;
 /* Applies the effects of the surveyed waits on each other. */
 void wait_survey_complete(struct wait_survey *s, const struct paths *p);
 void follow_group_wait(struct watch *w);
+/* Call it when the incident reopens. */
+void restart_group_wait(struct watch *w);
 /* Returns the latest end of the wait, or 0 if the incident has none. */
 int group_wait_ends(const struct watch *w);
 /* Fails a page that precedes the end of the wait. */

@@ -473,10 +473,15 @@ static void follow_suppression(struct watch *w)
     w->inhibited_at = w->inhibited != NO ? w->now : w->inhibited_at;
 }
 
-/* M4: A leading `wait` step replaces the usual wait for new firings. */
+/* M4: A leading `wait` step replaces the usual wait for new firings. M2: After an answer, that wait
+ * is at least group_wait. */
 int new_firing_wait(const struct watch *w)
 {
-    return w->record->org.wait[w->team] > 0 ? w->record->org.wait[w->team] : NEW_ALERTS_WAIT_S;
+    const struct organization *org = &w->record->org;
+
+    if (org->wait[w->team] > 0)
+        return org->wait[w->team];
+    return (int)max_i64(NEW_ALERTS_WAIT_S, w->ack != NULL ? org->group_wait : 0);
 }
 
 void promise_spaced_run(struct watch *w, const char *check, unsigned levels)
