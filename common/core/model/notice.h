@@ -75,6 +75,7 @@ struct notice_page {
     /* The sites that people see, most important first. If there are none, they see all sites. */
     const struct str *shown_sites;
     size_t shown_sites_n;
+    size_t recovered_sites;   /* Number of sites that are not shown because they have recovered. */
     size_t suppressed_alerts; /* Number of suppressed alerts that notice.alerts omits (M9). */
     /* Number of alerts that have only expired (M1). A digest has one alert for each incident. */
     size_t expired_alerts;

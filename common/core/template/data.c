@@ -94,6 +94,7 @@ static struct tv wording_value(struct arena *a, const struct notice_page *p,
         {STR("New"), tv_bool(p->new_alerts > 0)},
         {STR("NewSince"), page_time(a, p, p->new_since_wall_ms)},
         {STR("Reason"), tv_str(str_sub(p->reason, 0, str_find_char(p->reason, ':')))},
+        {STR("Recovered"), tv_int((int64_t)p->recovered_sites)},
         {STR("Rest"), tv_str(w->rest)},
         {STR("SharedText"), tv_str(w->shared_text)},
         {STR("Texts"), tv_list(TVT_STRINGS, texts, w->alerts_n)}};

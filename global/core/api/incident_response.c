@@ -37,17 +37,6 @@
 
 #define REPORTS_SHOWN_MAX 1000
 
-static struct str acked_by(const struct incident *i)
-{
-    struct str by = STR_EMPTY;
-
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (!a->revoked)
-            by = str_from(a->user);
-    }
-    return by;
-}
-
 /* If all firing alerts of the incident are suppressed, writes the reason (silenced, inhibited or
  * muted). If the alerts have different reasons, the first alert's reason is used. */
 static void add_suppressed(struct json_writer *w, const struct global *g, const struct incident *i)
@@ -180,7 +169,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
         json_put_str(w, "created_by", labels_get(i->system->labels, STR(MANUAL_CREATOR_LABEL)));
     if (i->facts.resolved)
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
-    json_put_nonempty(w, "acked_by", acked_by(i));
+    json_put_nonempty(w, "acked_by", ack_last_user(i));
     incident_put_cause(w, g, i);
     if (snooze != NULL)
         JSON_PUT(w, KV("snoozed_by", snooze->user),

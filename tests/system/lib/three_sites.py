@@ -13,13 +13,14 @@ class ThreeSites(Cluster):
         super().__init__(folder, os.environ["PROGRAMS"], free_port_base(30), {site: ["e1"] for site in sorted(SITES)}, ["g1", "g2"])
         self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"))
 
-    def launch(self, teams=(), **settings):
+    def launch(self, teams=(), integrations=None, **settings):
+        push = {"name": "push", "webhook_configs": [{"url": "@RECEIVER@/ann"}], **(integrations or {})}
         self.federation_extra = as_yaml(
             duty={"lease": "10s", "heartbeat": "1s"}, receivers=[{"name": "desk", "webhook_configs": [{"url": "@RECEIVER@/desk"}]}],
             standby={"steps": [{"notify": [{"receiver": "desk"}], "delay": "1h"}]})
         self.make_pki()
         self.write_configs("globals: @GLOBALS@\n" + as_yaml(
-            cluster={"secret_file": "cluster.key"}, receivers=[{"name": "push", "webhook_configs": [{"url": "@RECEIVER@/ann"}]}],
+            cluster={"secret_file": "cluster.key"}, receivers=[push],
             users=[{"name": "ann", "notify": [{"receiver": "push"}]}],
             teams=[{"name": "root", "escalation_policy": "default"}, *({"name": team, "owns": [f'team="{team}"']} for team in teams)],
             escalation_policies=[{"name": "default", "steps": [{"notify": [{"user": "ann"}], "delay": "1h"}]}], **settings),

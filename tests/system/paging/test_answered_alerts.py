@@ -1,6 +1,7 @@
 """One alert is acknowledged and another is resolved by force, and both keep firing."""
 import datetime
 import os
+import re
 import signal
 from contextlib import closing
 from zoneinfo import ZoneInfo
@@ -47,6 +48,6 @@ def test_the_daily_notice_lists_both_alerts_once(c):
     restart_after_notice_time(c, days=2)
     text = wait_for("the notice", PATIENCE_S, lambda: [sent["text"] for sent in c.phones.twilio.said() if "Daily" in sent["text"]])[0]
     assert "2 answered incidents are still firing" in text
-    assert "acknowledged, firing for" in text and "resolved manually, firing for" in text
+    assert re.search(r" at fra1.*acknowledged by \w+, firing for", text) and re.search(r"resolved manually by \w+, firing for", text)
     restart_after_notice_time(c, days=2)
     assert phones.metric(c.url("g1"), "tocsin_global_shift_daily_notices_total") == 0

@@ -3,7 +3,9 @@
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/core/page_text/alert_subject.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/config/display_name.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incidents/handover/answered_alerts.h"
 #include "global/core/incidents/paging/ack_links.h"
@@ -12,7 +14,11 @@
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/incidents/record/page_gate.h"
 
-#define TITLE_BYTES_MAX 80 /* Keeps a full list within the length limit of a text message. */
+/* No line begins after this length, so that the list and its link fit into a text message. */
+#define LIST_BYTES_MAX 1100
+#define TITLE_BYTES_MAX 80
+#define SUBJECT_BYTES_MAX 60
+#define SITES_NAMED_MAX 2
 
 /* ---- collecting ---- */
 
@@ -81,6 +87,9 @@ struct str open_incidents_count(const struct open_incidents *o, struct arena *a)
 static void add_state(const struct global *g, struct buf *b, const struct incident *i)
 {
     int64_t hours = answered_alerts_age_ms(g, i) / MS_PER_H;
+    struct str by = i->facts.resolved   ? str_from(i->forced_by)
+                    : incident_acked(i) ? ack_last_user(i)
+                                        : STR_EMPTY;
 
     if (i->facts.resolved)
         buf_add_fmt(b, "incident %.8s resolved manually", i->id);
@@ -88,21 +97,49 @@ static void add_state(const struct global *g, struct buf *b, const struct incide
         buf_add_str(b, STR("snoozed"));
     else
         buf_add_str(b, str_from(incident_state(i)));
+    if (by.n > 0)
+        buf_add_fmt(b, " by " STR_FMT, STR_ARG(user_display_name(node_config(g), by)));
     if (hours > 0) {
         buf_add_str(b, STR(", firing for "));
         duration_add(b, hours * MS_PER_H);
     }
 }
 
+static void add_shortened(struct buf *b, struct str text, size_t bytes_max)
+{
+    size_t kept = utf8_truncated_length(text, bytes_max);
+
+    buf_add_fmt(b, STR_FMT "%s", STR_ARG(str_sub(text, 0, kept)), kept < text.n ? "..." : "");
+}
+
+/* Adds a text such as "DiskFull at ams1, fra1: db1, db2", about the alerts that are firing. */
+static void add_problem(const struct global *g, struct buf *b, const struct incident *i)
+{
+    struct arena *a CLEARED_ARENA = arena_new(KIB(4));
+    const struct notice_page page = {.event = NOTICE_PAGE, .reason = STR_EMPTY};
+    const struct message_subject s = message_subject_of(g, i, &page, a);
+    struct str title = incident_shown_title(i, a);
+    struct str subject = s.named.n > 0 ? alerts_subject(a, listed_reports_copy(&s.named, a),
+                                                        s.named.n, s.named.total, title)
+                                       : STR_EMPTY;
+
+    add_shortened(b, title, TITLE_BYTES_MAX);
+    for (size_t k = 0; k < s.sites_n && k < SITES_NAMED_MAX; k++)
+        buf_add_fmt(b, "%s" STR_FMT, k == 0 ? " at " : ", ", STR_ARG(s.sites[k]));
+    if (s.sites_n > SITES_NAMED_MAX)
+        buf_add_fmt(b, " and %zu more", s.sites_n - SITES_NAMED_MAX);
+    if (subject.n > 0) {
+        buf_add_str(b, STR(": "));
+        add_shortened(b, subject, SUBJECT_BYTES_MAX);
+    }
+}
+
 static void add_line(const struct global *g, struct buf *b, size_t number,
                      const struct listed_incident *l)
 {
-    struct arena *a CLEARED_ARENA = arena_new(256);
-    struct str title = incident_shown_title(l->incident, a);
-    size_t kept = utf8_truncated_length(title, TITLE_BYTES_MAX);
-
-    buf_add_fmt(b, "%zu. " STR_FMT "%s (", number, STR_ARG(str_sub(title, 0, kept)),
-                kept < title.n ? "..." : "");
+    buf_add_fmt(b, "%zu. ", number);
+    add_problem(g, b, l->incident);
+    buf_add_str(b, STR(" ("));
     if (incident_suppressed(g, l->incident))
         buf_add_str(b, STR("suppressed, "));
     else if (l->severity != SEVERITY_NONE)
@@ -124,13 +161,14 @@ struct str open_incidents_text(const struct global *g, const struct open_inciden
                                struct arena *a)
 {
     struct buf b = BUF_EMPTY;
+    size_t shown = 0;
 
     if (o->n == 0)
         buf_add_str(&b, STR("The teams that use this schedule have no open incidents.\n"));
-    for (size_t i = 0; i < o->listed_n; i++)
-        add_line(g, &b, i + 1, &o->listed[i]);
-    if (o->n > o->listed_n)
-        buf_add_fmt(&b, "... and %zu more\n", o->n - o->listed_n);
+    for (; shown < o->listed_n && b.n < LIST_BYTES_MAX; shown++)
+        add_line(g, &b, shown + 1, &o->listed[shown]);
+    if (o->n > shown)
+        buf_add_fmt(&b, "... and %zu more\n", o->n - shown);
     buf_add_str(&b, open_incidents_url(g, o, a));
     return buf_take(&b, a);
 }

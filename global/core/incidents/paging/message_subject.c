@@ -3,6 +3,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/page_text/alert_subject.h"
+#include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/episodes.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/incidents/record/grouping.h"
@@ -21,6 +22,9 @@ enum rank {
     RANKS
 };
 
+/* A further bit for a site. One of its alerts may not have recovered. */
+#define SITE_MAY_BE_FAILING BIT(RANKS)
+
 /* M1: returns whether the alert has timed out, and its sender has resolved it at no edge. */
 static bool has_only_expired(const struct report *report)
 {
@@ -34,6 +38,21 @@ static bool has_only_expired(const struct report *report)
         timed_out |= str_eq_c(same->s.reason, "timeout");
     }
     return timed_out;
+}
+
+/* M1: returns whether the sender has resolved the report's firing at any edge, without doubt. */
+static bool has_recovered(const struct global *g, const struct report *report)
+{
+    if (report->holds_open)
+        return false;
+    for (const struct report *same = NULL; (same = report_next_of_alert(report, same)) != NULL;) {
+        if (same->s.firing || (same != report && same->s.ends_wall_ms < report->s.starts_wall_ms))
+            continue;
+        if (str_eq_c(same->s.reason, "explicit") &&
+            report_doubt_until_mono(g, same) <= node_now(g).mono_ms)
+            return true;
+    }
+    return false;
 }
 
 static enum rank rank_of(const struct report *report)
@@ -93,7 +112,7 @@ static int compare_site(const void *name, const void *entry)
 }
 
 /* `ranks` has one entry for each site of the incident, with a bit for each rank of its alerts. */
-static void rank_site(const struct incident *i, const struct report *report, enum rank rank,
+static void mark_site(const struct incident *i, const struct report *report, unsigned bit,
                       unsigned *ranks)
 {
     if (i->sites.n == 0)
@@ -102,13 +121,13 @@ static void rank_site(const struct incident *i, const struct report *report, enu
         bsearch(report->stream->site->name, i->sites.v, i->sites.n, sizeof(char *), compare_site);
 
     if (site != NULL)
-        ranks[site - i->sites.v] |= BIT(rank);
+        ranks[site - i->sites.v] |= bit;
 }
 
 /* If a site has no reports, its alerts have resolved or moved to the next generation. */
 static enum rank first_rank(const struct incident *i, unsigned ranks)
 {
-    if (ranks == 0)
+    if ((ranks & ~SITE_MAY_BE_FAILING) == 0)
         return i->standings.moved > 0 ? RANK_SUPPRESSED : RANK_RESOLVED;
     return (enum rank)__builtin_ctz(ranks);
 }
@@ -117,10 +136,17 @@ static void list_sites(struct message_subject *s, const struct incident *i, cons
                        struct arena *a)
 {
     struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+    /* An acknowledgement of only recovered sites must not seem to be about the other sites. */
+    bool omits_recovered = s->named.n > 0 && s->unanswered.n == 0;
 
     for (enum rank rank = 0; rank < RANKS && (rank <= RANK_RESOLVED || s->sites_n == 0); rank++) {
         for (size_t k = 0; k < i->sites.n; k++) {
-            if (first_rank(i, ranks[k]) == rank)
+            if (first_rank(i, ranks[k]) != rank)
+                continue;
+            if (omits_recovered && rank == RANK_RESOLVED && ranks[k] != 0 &&
+                !(ranks[k] & SITE_MAY_BE_FAILING))
+                s->recovered_sites_n++;
+            else
                 sites[s->sites_n++] = arena_str(a, str_from(i->sites.v[k]));
         }
     }
@@ -203,6 +229,8 @@ struct message_subject message_subject_of(const struct global *g, const struct i
     const struct report *report;
 
     TAILQ_FOREACH (report, &i->reports, incident_link) {
+        if (page->event == NOTICE_RESOLVED || !has_recovered(g, report))
+            mark_site(i, report, SITE_MAY_BE_FAILING, site_ranks);
         if (is_duplicate(report))
             continue;
         enum rank rank = rank_of(report);
@@ -211,7 +239,7 @@ struct message_subject message_subject_of(const struct global *g, const struct i
             rank = RANK_PAGED_BEFORE;
         if (rank == RANK_UNANSWERED)
             s.new_since_wall_ms = min_i64(s.new_since_wall_ms, report->s.starts_wall_ms);
-        rank_site(i, report, rank, site_ranks);
+        mark_site(i, report, BIT(rank), site_ranks);
         has_suppressed |= rank > RANK_RESOLVED;
         if (report->holds_open || page->event == NOTICE_RESOLVED)
             add_report(&by_rank[rank], report);

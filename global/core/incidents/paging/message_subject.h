@@ -30,6 +30,7 @@ struct message_subject {
     struct str title;
     const struct str *sites;
     size_t sites_n;
+    size_t recovered_sites_n; /* These sites are not in `sites`. */
 };
 
 /* Reads the event, reason and step of `page`. The title and the sites are allocated in the arena.

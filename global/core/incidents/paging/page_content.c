@@ -92,6 +92,7 @@ static struct message_subject add_subject(const struct global *g, const struct i
     page->title = s.title;
     page->shown_sites = s.sites;
     page->shown_sites_n = s.sites_n;
+    page->recovered_sites = s.recovered_sites_n;
     page->suppressed_alerts = s.suppressed.total;
     page->expired_alerts = s.expired_n;
     page->unanswered_alerts = s.unanswered.n;

@@ -73,3 +73,14 @@ void acks_note_users(const struct global *g, struct incident *i)
             facts_answer_is_by_user(&i->facts, a);
     }
 }
+
+struct str ack_last_user(const struct incident *i)
+{
+    struct str by = STR_EMPTY;
+
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if (!a->revoked)
+            by = str_from(a->user);
+    }
+    return by;
+}

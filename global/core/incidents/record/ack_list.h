@@ -22,6 +22,8 @@ void acks_note_users(const struct global *g, struct incident *i);
  * if the comment is empty. Frees the previous string. */
 void comment_set(char **to, struct str comment);
 
+/* Returns the user of the last ack that has not ended, or "". */
+struct str ack_last_user(const struct incident *i);
 /* Returns the snooze that ends next, or NULL. See ack_list_next_snooze. */
 const struct ack *ack_current_snooze(const struct incident *i);
 /* Returns the same snooze for a message, or NULL if some firings are only acknowledged. */

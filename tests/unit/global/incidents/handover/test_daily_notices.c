@@ -112,10 +112,12 @@ static void the_user_on_call_gets_one_list_of_old_answered_alerts(void **state)
     assert_int_equal(notices(&w, ""), 0);
     run_to(&w, NOON + 2 * MS_PER_H);
     assert_contains(last_to(&w, "http://ann/"), "3 answered incidents are still firing");
-    assert_contains(last_to(&w, "http://ann/"),
-                    "1. Acked (critical, acknowledged, firing for 13h, team plat)\\n"
-                    "2. Snoozed (critical, snoozed, firing for 13h, team db)\\n3. Forced (");
-    assert_contains(last_to(&w, "http://chat/"), "1. Foreign (");
+    assert_contains(
+        last_to(&w, "http://ann/"),
+        "1. Acked at fra1 (critical, acknowledged by alice, firing for 13h, team plat)\\n"
+        "2. Snoozed at fra1 (critical, snoozed by alice, firing for 13h, team db)\\n3. Forced at "
+        "fra1 (");
+    assert_contains(last_to(&w, "http://chat/"), "1. Foreign at fra1 (");
     assert_int_equal(notices(&w, ""), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_shift_daily_notices_total"), 2);
     world_clear(&w);
@@ -130,7 +132,8 @@ static void a_handover_lists_a_forced_resolve(void **state)
     (void)incident_request(&w, fire(&w, 1, "Forced", "plat"), "resolve", "{\"force\":true}");
     run_to(&w, 0);
     assert_contains(last_to(&w, "http://ann/"), "(no open incidents, 1 resolved but still firing)");
-    assert_contains(last_to(&w, "http://ann/"), "resolved manually, firing for 1h, team plat)");
+    assert_contains(last_to(&w, "http://ann/"),
+                    "resolved manually by alice, firing for 1h, team plat)");
     world_clear(&w);
 }
 

@@ -161,11 +161,12 @@ static void the_handover_lists_the_most_severe_incidents_of_the_served_teams(voi
     run_to(&w, 0);
     assert_int_equal(sent(&w, "cleo", "(12 open incidents, 11 unacknowledged)"), 1);
     assert_int_equal(sent(&w, "cleo",
-                          "1. Worst (critical, triggered, team db)\\n"
-                          "2. Acked (critical, acknowledged, team plat)\\n3. Warning1 (warning"),
+                          "1. Worst at fra1 (critical, triggered, team db)\\n"
+                          "2. Acked at fra1 (critical, acknowledged by alice, team plat)\\n3. "
+                          "Warning1 at fra1 (warning"),
                      1);
     assert_int_equal(sent(&w, "cleo",
-                          "10. Warning8 (warning, triggered, team plat)\\n... and 2 more\\n"
+                          "10. Warning8 at fra1 (warning, triggered, team plat)\\n... and 2 more\\n"
                           "https://g1:9193/#/incidents\""),
                      1);
     world_clear(&w);

@@ -299,6 +299,30 @@ static void a_digest_counts_suppressed_and_expired_alerts(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_page_only_counts_the_sites_that_have_recovered(void **state UNUSED)
+{
+    static const char *const ends[] = {"explicit", "timeout"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
+        struct world w;
+
+        start(&w, CONFIG("false"));
+        REPORT(&w, AMS, 1);
+        REPORT(&w, FRA, 2);
+        run(&w, 3);
+        REPORT(&w, AMS, 1, .ended = ends[i]);
+        run(&w, 3600);
+        assert_contains(last_to(&w, TEXT), i == 0 ? "Down (db) at fra1\\n" : "at fra1, ams1\\n");
+        assert_int_equal(occurrences(last_to(&w, TEXT), "\\n1 other site has recovered.\\n"),
+                         i == 0);
+        assert_contains(last_to(&w, HOOK), "\"affected_sites\":[\"ams1\",\"fra1\"]");
+        REPORT(&w, FRA, 2, .ended = "explicit");
+        run(&w, 20);
+        assert_contains(last_to(&w, TEXT), "Resolved: Down (db) at ams1, fra1\\n");
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -312,6 +336,7 @@ int main(void)
         cmocka_unit_test(a_resolved_notification_only_counts_the_suppressed_alerts),
         cmocka_unit_test(a_resolved_notification_says_which_alerts_only_expired),
         cmocka_unit_test(a_digest_counts_suppressed_and_expired_alerts),
+        cmocka_unit_test(a_page_only_counts_the_sites_that_have_recovered),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
