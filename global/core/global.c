@@ -91,6 +91,7 @@
 #include "global/core/oncall/edit_store/edit_sync.h"
 #include "global/core/oncall/edit_store/edit_table.h"
 #include "global/core/oncall/edit_store/overruled.h"
+#include "global/core/oncall/overrides.h"
 #include "global/core/oncall/reload_notices.h"
 #include "global/core/oncall/rosters/rosters.h"
 #include "global/core/oncall/served_shifts.h"
@@ -273,6 +274,7 @@ static void activate(struct global *g, struct global_config *config, bool notifi
     struct global_config *old = g->context.config;
 
     g->context.config = edit_table_apply(g, config);
+    overrides_resolve(g);
     g->context.configs++;
     if (notifies)
         reload_notices_send(g, old, out);

@@ -32,6 +32,10 @@ set_tests_properties(traffic_growth roster_traffic PROPERTIES LABELS unit TIMEOU
 
 add_executable(bench_global global.c hierarchy.c past.c virtual_node.c)
 target_link_libraries(bench_global PRIVATE global_core)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    add_test(NAME bench_override_growth COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tenfold $<TARGET_FILE:bench_global> shifts 90)
+    set_tests_properties(bench_override_growth PROPERTIES LABELS bench TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
+endif()
 
 # Checks that the cost of processing one alert does not grow with the amount of existing state. The test counts executed basic
 # blocks instead of measuring time, so gcc compiles a second copy of global_core with coverage tracing and without sanitizers.

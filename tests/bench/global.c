@@ -55,7 +55,7 @@ int main(int argc, char **argv)
 
     if (argc == 2 && strcmp(argv[1], "--growth") == 0) {
         for (const struct hierarchy_load *l = hierarchy_loads; l->name != NULL; l++)
-            failed |= grows(l);
+            failed |= l->growth_size > 0 && grows(l);
         return failed | past_compare(200, (size_t)200 * SIZE_TIMES, 3, GROWTH_MAX);
     }
     if (argc == 2 && strcmp(argv[1], "--past") == 0)

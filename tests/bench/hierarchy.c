@@ -7,6 +7,7 @@
 #include "global/core/cluster/node/state.h"
 #include "global/core/cluster/replication/mirror_codec.h"
 #include "global/core/incidents/record/incident.h"
+#include "global/core/oncall/overrides.h"
 #include "tests/bench/virtual_node.h"
 
 #define ROWS_MAX 50    /* Maximum rows per batch. */
@@ -21,6 +22,18 @@
 
 /* Without a wait, the cost of an alert includes that of its page. */
 static const char config_text[] = CONFIG "group_wait: 0s\n";
+
+static const char schedule_config[] =
+    "receivers: [{name: sms, webhook_configs: [{url: 'http://sms/'}]}]\n"
+    "users: [{name: ann, notify: [{receiver: sms}]}, {name: bob, notify: [{receiver: sms}]},\n"
+    "        {name: cleo, notify: [{receiver: sms}]}]\n"
+    "schedules:\n"
+    "- name: day\n  time_zone: UTC\n"
+    "  layers: [{users: [ann], every: 1w, start: '2025-01-06 09:00'}]\n"
+    "teams: [{name: root, escalation_policy: sre, roles: {primary: day}}]\n"
+    "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n"
+    "cluster: {secret_file: key}\n"
+    "globals: [{name: g1, url: 'https://g1:9193'}]\n";
 
 /* ---- workloads ---- */
 
@@ -130,13 +143,13 @@ static void part_both(void *arg)
     send_alerts(p->node, &p->alerts);
 }
 
+/* Without group_wait, the first page names only the first batch. */
 static void run_end(size_t size, size_t sites)
 {
-    struct part p = {.node = node_create("g1", CONFIG, sites),
+    struct part p = {.node = node_create("g1", config_text, sites),
                      .alerts = {.n = size, .batch = ROWS_MAX, .one_incident = true}};
 
     part_both(&p);
-    node_advance(p.node, TERM_MS); /* The first page names all alerts. */
     p.alerts.resolved = true;
     meter_run(part_both, &p);
     node_free(p.node, 1);
@@ -160,6 +173,41 @@ static void run_wide(size_t size, size_t sites)
     (void)sites;
     meter_run(part_wide, &p);
     node_free(p.node, 1);
+}
+
+/* Books three shifts a day, for two users in turn. */
+static void part_overrides(void *arg)
+{
+    const struct part *p = arg;
+
+    for (size_t i = 0; i < p->alerts.n; i++) {
+        int64_t starts_ms = p->node->now.wall_ms + (int64_t)(i + 1) * 8 * MS_PER_H;
+        struct buf b CLEARED = BUF_EMPTY;
+        struct json_writer w = {.out = &b};
+
+        JSON_OBJECT(&w, KV("user", i % 2 == 0 ? "bob" : "cleo"), KV_TIME("from", starts_ms),
+                    KV("for", "4h"));
+        node_step(p->node, &(struct engine_input){
+                               .kind = ENGINE_REQUEST,
+                               .request = {.id = ++p->node->requests,
+                                           .listener = LISTENER_WEB,
+                                           .who = {.kind = PRINCIPAL_USER, .user = STR("ann")},
+                                           .method = STR("POST"),
+                                           .path = STR("/api/v1/schedules/day/overrides"),
+                                           .content_type = STR("application/json"),
+                                           .body = buf_str(&b)}});
+        node_settle(p->node);
+    }
+}
+
+static void run_overrides(size_t size, size_t sites)
+{
+    struct part p = {.node = node_create("g1", schedule_config, sites), .alerts.n = size};
+
+    meter_run(part_overrides, &p);
+    if (overrides_all((struct global *)p.node->engine).n != size)
+        abort();
+    node_free(p.node, 0);
 }
 
 static void part_start(void *arg)
@@ -188,8 +236,9 @@ const struct hierarchy_load hierarchy_loads[] = {
     {"full", "incidents open beyond the bound of those that are kept", run_full, 300, 1, 0},
     {"join", "another node's mirrors and all alerts come to a node with an empty store", run_join,
      300, 1, 0},
-    {"end", "the paged alerts of one incident end", run_end, 300, 1, 0},
+    {"end", "the alerts of one incident end", run_end, 300, 1, 0},
     {"wide", "the alerts of one incident come from more and more sites", run_wide, 640, 1, 0},
+    {"shifts", "overrides of one schedule, one after the other", run_overrides, 0, 1, 0},
     {"start", "a start with incidents in the store", run_start, 300, 1, 0},
     {.name = NULL},
 };

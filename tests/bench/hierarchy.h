@@ -10,7 +10,7 @@ struct hierarchy_load {
     /* Runs the workload with `size` alerts and `sites` sites, each with an edge. In most workloads,
      * each alert opens a separate incident. */
     void (*run)(size_t size, size_t sites);
-    size_t growth_size, growth_sites; /* Parameters of the smaller run in the growth test. */
+    size_t growth_size, growth_sites; /* Of the growth test's smaller run, or 0 for no test. */
     /* Factor by which the larger run multiplies the sites. If 0, it multiplies the size instead. */
     size_t sites_times;
 };

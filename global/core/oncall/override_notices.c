@@ -116,7 +116,7 @@ static size_t find_others(const struct global *g, const struct override *o,
 
     if (s == NULL)
         return 0;
-    after = overrides_of(g, s, a);
+    after = overrides_overlapping(g, o, a);
     for (int64_t at = max_i64(o->starts_wall_ms, node_now(g).wall_ms); at < o->ends_wall_ms;) {
         struct shift was = schedule_at(s, before, at, zones), is = schedule_at(s, after, at, zones);
         int64_t until = min_i64(min_i64(was.until_wall_ms, is.until_wall_ms), o->ends_wall_ms);

@@ -72,7 +72,27 @@ const struct override *override_find(const struct global *g, struct str id)
 
 struct override_list overrides_all(const struct global *g)
 {
-    return (struct override_list){.v = state_of(g)->v, .n = state_of(g)->n};
+    return (struct override_list){state_of(g)->v, state_of(g)->n, node_config(g)};
+}
+
+static struct resolved_override resolve(const struct global_config *c, const struct override *o)
+{
+    struct resolved_override ret = {
+        .applied = {.person = global_config_find_user(c, str_from(o->user)),
+                    .instead_of = global_config_find_user(c, str_from(o->instead_of)),
+                    .swap = o->swap,
+                    .starts_wall_ms = o->starts_wall_ms,
+                    .ends_wall_ms = o->ends_wall_ms}};
+
+    if (ret.applied.person != NULL && (ret.applied.instead_of != NULL || o->instead_of[0] == '\0'))
+        ret.schedule = global_config_find_schedule(c, str_from(o->schedule));
+    return ret;
+}
+
+void overrides_resolve(struct global *g)
+{
+    VEC_EACH (state_of(g), struct override, o)
+        o->resolved = resolve(node_config(g), o);
 }
 
 bool override_is_live_member(const struct override *o, const struct override *other)
@@ -130,6 +150,7 @@ static struct override *insert(struct global *g, const struct override *o)
     for (; at > 0 && compare(&t->v[at - 1], o) > 0; at--)
         t->v[at] = t->v[at - 1];
     t->v[at] = *o;
+    t->v[at].resolved = resolve(node_config(g), o);
     t->next_wall_ms = 0;
     node_events(g)->on_overrides_changed(g);
     return &t->v[at];
@@ -319,9 +340,9 @@ static bool times_match(int64_t a, int64_t b)
 /* A retry has the same end or the same duration. */
 static bool is_equivalent(const struct override *a, const struct override *b)
 {
-    return strcmp(a->schedule, b->schedule) == 0 && strcmp(a->user, b->user) == 0 &&
+    return times_match(a->starts_wall_ms, b->starts_wall_ms) &&
+           strcmp(a->schedule, b->schedule) == 0 && strcmp(a->user, b->user) == 0 &&
            strcmp(a->instead_of, b->instead_of) == 0 && a->swap == b->swap &&
-           times_match(a->starts_wall_ms, b->starts_wall_ms) &&
            (llabs(a->ends_wall_ms - b->ends_wall_ms) <= MS_PER_S ||
             llabs((a->ends_wall_ms - a->starts_wall_ms) - (b->ends_wall_ms - b->starts_wall_ms)) <=
                 MS_PER_S);
@@ -400,28 +421,48 @@ void override_cancel(struct global *g, struct str id, struct out *out)
 
 /* ---- determining who is on call ---- */
 
-struct schedule_overrides overrides_select(struct override_list all, const struct global_config *c,
-                                           const struct schedule *s, struct arena *a)
+static size_t select_resolved(struct override_list all, const struct schedule *s,
+                              int64_t from_wall_ms, int64_t until_wall_ms,
+                              struct schedule_override *ret)
 {
-    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, all.n);
     size_t n = 0;
 
     VEC_EACH (&all, const struct override, o) {
-        const struct person *person, *instead;
+        if (o->ends_wall_ms > from_wall_ms && o->starts_wall_ms < until_wall_ms &&
+            o->resolved.schedule == s && !o->cancelled)
+            ret[n++] = o->resolved.applied;
+    }
+    return n;
+}
 
+struct schedule_overrides overrides_select(struct override_list all, const struct global_config *c,
+                                           const struct schedule *s, struct arena *a)
+{
+    struct schedule_override *v = arena_alloc_raw(a, all.n * sizeof(*v));
+    size_t n = 0;
+
+    if (all.resolved_for == c && global_config_find_schedule(c, s->name) == s)
+        return (struct schedule_overrides){v, select_resolved(all, s, INT64_MIN, TIME_NEVER, v)};
+    VEC_EACH (&all, const struct override, o) {
         if (o->cancelled || !str_eq_c(s->name, o->schedule))
             continue;
-        person = global_config_find_user(c, str_from(o->user));
-        instead = global_config_find_user(c, str_from(o->instead_of));
-        if (person == NULL || (instead == NULL && o->instead_of[0] != '\0'))
-            continue; /* Ignore an override that names a user who has been removed. */
-        v[n++] = (struct schedule_override){.person = person,
-                                            .instead_of = instead,
-                                            .swap = o->swap,
-                                            .starts_wall_ms = o->starts_wall_ms,
-                                            .ends_wall_ms = o->ends_wall_ms};
+        struct resolved_override r = resolve(c, o);
+
+        if (r.schedule != NULL)
+            v[n++] = r.applied;
     }
     return (struct schedule_overrides){.v = v, .n = n};
+}
+
+struct schedule_overrides overrides_overlapping(const struct global *g, const struct override *o,
+                                                struct arena *a)
+{
+    const struct schedule *s = global_config_find_schedule(node_config(g), str_from(o->schedule));
+    struct schedule_override *v = arena_alloc_raw(a, state_of(g)->n * sizeof(*v));
+
+    return (struct schedule_overrides){
+        v, s != NULL ? select_resolved(overrides_all(g), s, o->starts_wall_ms, o->ends_wall_ms, v)
+                     : 0};
 }
 
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
@@ -438,19 +479,11 @@ struct shift on_call(const struct global *g, const struct schedule *s)
                        zones_of_templates(&node_context(g)->zones));
 }
 
-/* Returns whether the override names a user or schedule that has been removed or renamed. */
-static bool has_unknown_names(const struct global *g, const struct override *o)
-{
-    return global_config_find_schedule(node_config(g), str_from(o->schedule)) == NULL ||
-           global_config_find_user(node_config(g), str_from(o->user)) == NULL ||
-           (o->instead_of[0] != '\0' &&
-            global_config_find_user(node_config(g), str_from(o->instead_of)) == NULL);
-}
-
 void overrides_log_unknown_names(const struct global *g, struct out *out)
 {
     VEC_EACH (state_of(g), const struct override, o) {
-        if (!o->cancelled && !o->ended && !override_is_absence_record(o) && has_unknown_names(g, o))
+        if (!o->cancelled && !o->ended && !override_is_absence_record(o) &&
+            o->resolved.schedule == NULL)
             OUT_LOG(out, LOG_WARN, COMPONENT,
                     "override refers to a user or schedule that is not in the configuration",
                     KV("schedule", o->schedule), KV("user", o->user),

@@ -34,6 +34,12 @@ struct global_config;
 struct mirror_kind;
 struct schedule;
 
+/* An override in the terms of one configuration. */
+struct resolved_override {
+    const struct schedule *schedule; /* NULL if the configuration lacks one of the names. */
+    struct schedule_override applied;
+};
+
 /* An override as the user requested it. The schedule and users that it names may no longer be in
  * the configuration. */
 struct override {
@@ -53,11 +59,14 @@ struct override {
     /* False if a node that does not know about groups canceled only this override. */
     bool group_cancelled;
     bool ended; /* True once overrides_step has processed the end of the override. */
+    struct resolved_override resolved; /* See override_list.resolved_for. */
 };
 
 struct override_list {
     const struct override *v;
     size_t n;
+    /* The configuration that `resolved` refers to, or NULL if that member must not be used. */
+    const struct global_config *resolved_for;
 };
 
 extern const struct mirror_kind override_mirror_kind, absence_mirror_kind;
@@ -67,6 +76,8 @@ static inline bool override_is_absence_record(const struct override *o)
     return o->schedule[0] == '\0';
 }
 
+/* Call this whenever the node's configuration is replaced. */
+void overrides_resolve(struct global *g);
 /* Processes overrides that have ended, and removes old ones. Call it once per engine step. Returns
  * the monotonic time at which to call it again. */
 int64_t overrides_step(struct global *g, struct out *out);
@@ -112,3 +123,6 @@ const struct override *override_find(const struct global *g, struct str id);
  * next change. */
 struct override_list overrides_all(const struct global *g);
 void override_cancel(struct global *g, struct str id, struct out *out);
+/* Returns the overrides that determine who is on call in the schedule of `o` during its period. */
+struct schedule_overrides overrides_overlapping(const struct global *g, const struct override *o,
+                                                struct arena *a);

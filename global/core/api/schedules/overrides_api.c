@@ -96,7 +96,7 @@ static const struct restricting_field restricting[] = {
 static bool has_effect(const struct global *g, const struct schedule *s, const struct override *o,
                        struct arena *a)
 {
-    struct schedule_overrides before = overrides_of(g, s, a);
+    struct schedule_overrides before = overrides_overlapping(g, o, a);
     struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, before.n + 1);
     int64_t at = o->starts_wall_ms;
 
@@ -297,15 +297,6 @@ static void reply_override(struct global *g, const struct engine_request *r,
 
 /* ---- Creating and canceling overrides ---- */
 
-/* Returns the overrides of the schedule of `o`, or none if there is no such schedule. */
-static struct schedule_overrides overrides_beside(const struct global *g, const struct override *o,
-                                                  struct arena *a)
-{
-    const struct schedule *s = schedule_of(g, o);
-
-    return s != NULL ? overrides_of(g, s, a) : (struct schedule_overrides){0};
-}
-
 /* Creates all of the overrides in one transaction. If that is not possible, creates none, responds
  * with an error and returns false. `first` is as in override_add. */
 static bool create(struct global *g, const struct engine_request *r, struct override *v, size_t n,
@@ -320,7 +311,7 @@ static bool create(struct global *g, const struct engine_request *r, struct over
         return false;
     }
     for (struct override *o = v; o < v + n; o++) {
-        struct schedule_overrides before = overrides_beside(g, o, out_arena(out));
+        struct schedule_overrides before = overrides_overlapping(g, o, out_arena(out));
 
         override_add(g, o, first, out);
         override_notices_add(notices, g, o, before);
@@ -409,7 +400,7 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
     if (denial.n > 0 || !pending_write_may_begin(g, r, out))
         return;
     while ((o = first_live_member(g, named)) != NULL) {
-        struct schedule_overrides before = overrides_beside(g, o, out_arena(out));
+        struct schedule_overrides before = overrides_overlapping(g, o, out_arena(out));
 
         override_cancel(g, str_from(o->id), out);
         override_notices_add(notices, g, o, before);

@@ -251,15 +251,28 @@ static bool stays_suppressed(const struct global *g, const struct report *report
             report->s.suppressed_until_wall_ms > node_now(g).wall_ms);
 }
 
-bool named_all_are_new(const struct global *g, const struct incident *i)
+static bool is_named_and_audible(const struct global *g, const struct incident *i,
+                                 const struct report *report)
+{
+    return !stays_suppressed(g, report) && named_includes(g, i, report);
+}
+
+const struct report *named_find_unanswered(const struct global *g, const struct incident *i)
 {
     const struct report *report = NULL;
 
+    if (i->named_report != NULL && is_named_and_audible(g, i, i->named_report))
+        return i->named_report;
     while ((report = firing_index_next_uncovered(i, report)) != NULL) {
-        if (!stays_suppressed(g, report) && named_includes(g, i, report))
-            return false;
+        if (is_named_and_audible(g, i, report))
+            break;
     }
-    return i->unnamed_since_mono_ms != 0;
+    return report;
+}
+
+bool named_all_are_new(const struct global *g, const struct incident *i)
+{
+    return i->unnamed_since_mono_ms != 0 && named_find_unanswered(g, i) == NULL;
 }
 
 bool incident_has_paged_or_acked(const struct incident *i, const struct report *report)

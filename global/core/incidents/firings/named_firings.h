@@ -33,3 +33,6 @@ bool named_includes(const struct global *g, const struct incident *i, const stru
 /* Returns whether the report's firing is unanswered and unsuppressed, and no page has named it. */
 bool named_awaits_page(const struct global *g, const struct incident *i,
                        const struct report *report);
+/* Returns an unanswered, unsuppressed firing that a page has named, or NULL. It tries the
+ * incident's `named_report` first. */
+const struct report *named_find_unanswered(const struct global *g, const struct incident *i);

@@ -9,6 +9,10 @@
 #include "global/core/incidents/firings/unrelayed_peers.h"
 #include "global/core/incidents/record/firing_by_site.h"
 
+/* Showing that no firing is named takes a search of all reports. An incident repeats it so rarely
+ * that it visits about this many reports for each change. */
+#define REPORTS_PER_CHANGE 100
+
 static bool needs_answer(const struct report *report)
 {
     return !report->covered && report_is_pageable(report);
@@ -60,14 +64,15 @@ static bool run_has_paged(const struct incident *i)
     return deliveries_run_reached(&i->facts);
 }
 
-static struct only_unnamed find_only_unnamed(const struct global *g, const struct incident *i)
+static struct only_unnamed find_only_unnamed(const struct global *g, struct incident *i)
 {
     struct only_unnamed ret = {.is_set = false};
 
     if (i->unnamed_since_mono_ms == 0 || !run_has_paged(i))
         return ret;
+    i->named_report = named_find_unanswered(g, i);
     /* A named alert may be firing at a site that only another node reaches. */
-    if (!named_all_are_new(g, i) || unrelayed_firing_peer(g, i).n > 0)
+    if (i->named_report != NULL || unrelayed_firing_peer(g, i).n > 0)
         return ret;
     ret.oldest_ms = oldest_unnamed_mono(i);
     ret.is_set = ret.oldest_ms != TIME_NEVER;
@@ -178,15 +183,30 @@ static struct steady_firing find_steady(const struct global *g, const struct inc
     return (struct steady_firing){.is_set = since_ms != TIME_NEVER, .since_ms = since_ms};
 }
 
-void run_firings_review(const struct global *g, struct incident *i)
+static void review(const struct global *g, struct incident *i, bool keeps_only_unnamed)
 {
     bool has_run = i->facts.shared.at.step >= 0 && !incident_acked(i);
 
-    i->only_unnamed = has_run ? find_only_unnamed(g, i) : (struct only_unnamed){.is_set = false};
+    i->changes_since_search = keeps_only_unnamed ? i->changes_since_search + 1 : 0;
+    if (!has_run)
+        i->only_unnamed = (struct only_unnamed){.is_set = false};
+    else if (!keeps_only_unnamed)
+        i->only_unnamed = find_only_unnamed(g, i);
     i->relapse.is_set = false;
     if (has_run && i->terminal != NULL)
         review_relapses(g, i);
     i->steady = waits_for_spacing(i) ? find_steady(g, i) : (struct steady_firing){.is_set = false};
+}
+
+void run_firings_review(const struct global *g, struct incident *i)
+{
+    review(g, i, false);
+}
+
+void run_firings_after_change(const struct global *g, struct incident *i)
+{
+    review(g, i,
+           i->only_unnamed.is_set && i->changes_since_search < i->uncovered.n / REPORTS_PER_CHANGE);
 }
 
 /* ---- a run whose firings have ended ---- */

@@ -69,6 +69,7 @@ void incident_free(struct incident *i)
     timeline_clear(&i->timeline);
     VEC_CLEAR(&i->firing_sites);
     heap_clear(&i->uncovered);
+    i->named_report = NULL;
 
     free(i->rule_name);
     free(i->title);

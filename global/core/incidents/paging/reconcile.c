@@ -488,7 +488,7 @@ void reconcile(struct global *g, struct incident *i, struct out *out)
         if (i->terminal != NULL)
             named_review(g, i);
     }
-    run_firings_review(g, i);
+    run_firings_after_change(g, i);
     pages_review(g, i, out);
     page_records_review(g, i, out);
     followups_review(g, i, out);

@@ -97,6 +97,8 @@ static void update_uncovered(struct incident *i, struct report *report)
         heap_set(&i->uncovered, &report->uncovered, report->firing.steady_mono_ms);
     } else if (heap_has(&report->uncovered)) {
         heap_remove(&i->uncovered, &report->uncovered);
+        if (i->named_report == report)
+            i->named_report = NULL;
         if (i->uncovered.n == 0)
             heap_clear(&i->uncovered);
     }

@@ -138,6 +138,7 @@ struct incident {
     uint64_t holding_hash, returned_hash;
     /* The reports in `holding` that no ack covers, ordered by `firing.steady_mono_ms`. */
     struct heap uncovered;
+    const struct report *named_report; /* One of them that a page had named, or NULL. */
     struct {
         struct firing_site {
             const struct site *site;
@@ -164,6 +165,7 @@ struct incident {
 
     /* ---- firings/run_firings.c ---- */
     struct only_unnamed only_unnamed;
+    size_t changes_since_search; /* `only_unnamed` may be outdated unless this is 0. */
     struct relapse relapse;
     struct steady_firing steady;
 
