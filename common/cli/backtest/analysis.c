@@ -3,6 +3,7 @@
 #include "common/base/arrays.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/api/alert_truncate.h"
+#include "common/core/model/site_label.h"
 #include "edge/core/alerts/forward_selection.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incidents/paging/answers.h"
@@ -55,7 +56,7 @@ static void watch_alert(struct analysis *a, uint32_t index)
     struct str site = backtest_site_name(b, alert->site);
     struct str name = labels_get(alert->labels, STR("alertname"));
     struct arena *scratch CLEARED_ARENA = arena_new(0);
-    struct labels labels = labels_with(scratch, alert->labels, STR("site"), site);
+    struct labels labels = labels_at_site(scratch, alert->labels, site);
     struct buf cause CLEARED = BUF_EMPTY;
 
     w->fp = fingerprint_at_edge(alert->labels, scratch);

@@ -5,6 +5,7 @@
 #include "common/core/config/am_config.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/model/site_label.h"
 
 /* An alert that returns within this time is compared as one firing, because neither a receiver nor
  * the global tier is notified of every short gap. It is the default of group_interval. */
@@ -26,7 +27,7 @@ static uint64_t key_of(const struct comparison *c, uint64_t fp)
 
     if (labels.n == 0)
         return fp;
-    return labels_fingerprint(labels_with(scratch, labels, STR("site"), STR_EMPTY));
+    return labels_fingerprint(labels_without_sites(scratch, labels));
 }
 
 /* ---- The edges ---- */

@@ -4,6 +4,7 @@
 #include "common/cli/history/history_text.h"
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/model/site_label.h"
 #include "common/core/mute/global_silence_copy.h"
 
 /* Time within which all edges of a site are expected to receive an alert. */
@@ -41,28 +42,18 @@ struct json_object *explain_get_silence(const struct explain_context *s, struct 
     return response->json;
 }
 
-/* Compares two label sets, ignoring the site label if only one of them has it. The global tier
- * always knows the site's name, but an edge may not. */
+/* Returns whether `global` is what the global tier makes of the labels `sent`. */
+static bool is_global_form(struct labels global, struct labels sent)
+{
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    struct str site = labels_get(global, STR(SITE_LABEL));
+
+    return site.n > 0 && labels_eq(global, labels_at_site(a, sent, site));
+}
+
 static bool is_same_alert(struct labels a, struct labels b)
 {
-    size_t i = 0, k = 0;
-
-    while (i < a.n || k < b.n) {
-        bool at_site = i < a.n && str_eq_c(a.v[i].name, "site");
-        bool bt_site = k < b.n && str_eq_c(b.v[k].name, "site");
-
-        if (at_site != bt_site) {
-            i += at_site;
-            k += bt_site;
-            continue;
-        }
-        if (i >= a.n || k >= b.n || !str_eq(a.v[i].name, b.v[k].name) ||
-            !str_eq(a.v[i].value, b.v[k].value))
-            return false;
-        i++;
-        k++;
-    }
-    return true;
+    return labels_eq(a, b) || is_global_form(a, b) || is_global_form(b, a);
 }
 
 bool firing_has(const struct firing *f, struct str fp)

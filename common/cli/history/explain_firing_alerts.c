@@ -5,6 +5,7 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/history/explain_facts.h"
 #include "common/cli/lib/human_output.h"
+#include "common/core/model/site_label.h"
 
 /* Maximum number of alerts to convert. This is more than explain prints. */
 #define CURRENT_ALERTS_MAX 100
@@ -98,7 +99,7 @@ bool explain_add_current_alerts(const struct explain_context *s, const struct hi
 bool explain_is_muted(const struct explain_context *s, const struct firing *f)
 {
     /* Skip the site label, because the global tier may have added it. */
-    struct labels own = labels_with(s->arena, f->labels, STR("site"), STR_EMPTY);
+    struct labels own = labels_without_sites(s->arena, f->labels);
     struct cli_response response CLEARED_RESPONSE = {0};
     bool known = false, muted = false;
 

@@ -4,6 +4,7 @@
 #include "common/base/text/search.h"
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
+#include "common/core/model/site_label.h"
 #include "common/core/page_text/label_kinds.h"
 
 #define LABELS_READ 64
@@ -159,7 +160,8 @@ static void add_unmentioned(struct alert_subject *s, size_t mentions, struct pee
 
         if (kind >= LABEL_EXPORTER || is_flag(l->value))
             continue;
-        if (needs_all || kind == LABEL_HOST || kind == LABEL_PLACEMENT)
+        if (needs_all || kind == LABEL_HOST || kind == LABEL_PLACEMENT ||
+            label_is_exported_site(l->name))
             add_label(s, l, differs(l, peers));
         if (label_value_is_ip_and_port(l->value))
             has_address = true;

@@ -2,6 +2,7 @@
 
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
+#include "common/core/model/site_label.h"
 #include "common/core/page_text/alert_subject.h"
 
 #define TITLE_RUNES 64 /* As in the template __tocsin_short. */
@@ -37,12 +38,33 @@ static struct str shortened(struct arena *a, struct str s, size_t runes)
     return arena_fmt(a, STR_FMT "..", STR_ARG(start));
 }
 
+/* On standby, the alerts still have their own `site` label, which the text must name too. */
+static const struct notice_alert *with_exported_sites(struct arena *a,
+                                                      const struct notice_page *page,
+                                                      const struct notice_alert *alerts, size_t n)
+{
+    struct notice_alert *copies = NULL;
+
+    for (size_t i = 0; i < n && page->affected_sites_n == 1; i++) {
+        if (!labels_name_other_site(alerts[i].labels, page->affected_sites[0]))
+            continue;
+        if (copies == NULL)
+            copies = memcpy(ARENA_ARRAY(a, struct notice_alert, n), alerts, n * sizeof(*alerts));
+        copies[i].labels =
+            labels_with(a, labels_at_site(a, alerts[i].labels, page->affected_sites[0]),
+                        STR(SITE_LABEL), STR_EMPTY);
+    }
+    return copies != NULL ? copies : alerts;
+}
+
 static struct listed_subjects find_subjects(struct arena *a, const struct notice_page *page,
                                             const struct notice_alert *alerts, size_t n,
                                             size_t total)
 {
     struct listed_subjects s = {.total = page->new_alerts > 0 ? page->new_alerts : total};
 
+    n = n < ALERT_SUBJECT_COMPARED_MAX ? n : ALERT_SUBJECT_COMPARED_MAX;
+    alerts = with_exported_sites(a, page, alerts, n);
     for (; s.n < n && s.n < s.total && s.n < WORDING_ALERTS; s.n++)
         s.v[s.n] = alert_subject_find(a, &alerts[s.n], alerts, n);
     s.detail = s.n > 0 ? alert_subject_detail(a, s.v[0], page->detail) : page->detail;

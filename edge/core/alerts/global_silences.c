@@ -58,32 +58,54 @@ static void expire_local(struct edge *e, const struct silence *whole, struct str
     merge_local(e, &s, now, out);
 }
 
-/* Creates, updates or expires the local silence for one matcher set of the global silence `whole`.
+static void expire_copies(struct edge *e, const struct silence *whole, struct str id,
+                          struct now now, struct out *out)
+{
+    char second_id[37];
+
+    silence_exported_copy_id(id, second_id);
+    expire_local(e, whole, id, now, out);
+    expire_local(e, whole, str_from(second_id), now, out);
+}
+
+static void merge_copy(struct edge *e, const struct silence *whole, const char *id,
+                       struct matchers *set, struct now now, struct out *out)
+{
+    struct silence s = *whole;
+
+    s.id = str_from(id);
+    s.sets = set;
+    s.sets_n = 1;
+    s.expires_wall_ms = WALL_ABSENT;
+    merge_local(e, &s, now, out);
+}
+
+/* Creates, updates or expires the local silences for one matcher set of the global silence `whole`.
  * Matchers on the site label are evaluated for this site. */
 static void apply_matcher_set(struct edge *e, const struct silence *whole,
                               const struct matchers *set, struct now now, struct out *out)
 {
-    struct silence s = *whole;
-    struct matchers here;
-    char id[37];
+    struct str site = edge_config(e)->federation->site;
+    struct matchers here, second = {0};
+    char id[37], second_id[37];
     struct err err;
     bool any;
 
     silence_copy_id(whole->id, set, id);
     if (silence_state(whole, now) == SILENCE_EXPIRED) {
-        expire_local(e, whole, str_from(id), now, out);
+        expire_copies(e, whole, str_from(id), now, out);
         return;
     }
-    if (silence_matchers_for_site(set, edge_config(e)->federation->site, out_arena(out), &here,
-                                  &any, &err) < 0)
+    if (silence_matchers_for_site(set, site, out_arena(out), &here, &any, &err) < 0)
         return;
-    s.id = str_from(id);
-    s.sets = &here;
-    s.sets_n = 1;
-    s.expires_wall_ms = WALL_ABSENT;
-    if (any)
-        merge_local(e, &s, now, out);
+    if (any && silence_matchers_for_exported(&here, site, out_arena(out), &second, &err) == 0) {
+        silence_exported_copy_id(str_from(id), second_id);
+        merge_copy(e, whole, id, &here, now, out);
+        if (second.n > 0)
+            merge_copy(e, whole, second_id, &second, now, out);
+    }
     matchers_clear(&here);
+    matchers_clear(&second);
 }
 
 static int apply_silence(struct edge *e, struct str body, struct now now, struct out *out,
@@ -106,7 +128,7 @@ static int apply_silence(struct edge *e, struct str body, struct now now, struct
         apply_matcher_set(e, &whole, &sets[i], now, out);
     JSON_EACH (rc == 0 ? gone : NULL, it) {
         if (json_object_is_type(it.o, json_type_string))
-            expire_local(e, &whole, json_str(it.o), now, out);
+            expire_copies(e, &whole, json_str(it.o), now, out);
     }
     json_object_put(o);
     return rc;

@@ -1,6 +1,7 @@
 #include "edge/core/health/probe_senders.h"
 
 #include "common/core/alerts/alert_table.h"
+#include "common/core/model/site_label.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/post_sample.h"
 #include "edge/core/alerts/doubt.h"
@@ -84,6 +85,19 @@ static void check_vmalert(const struct alert *a, struct str site, struct finding
                      STR_ARG(site));
 }
 
+static void check_own_site_label(const struct alert *a, struct str site, struct findings *f)
+{
+    struct str own = alert_label(a, STR(SITE_LABEL));
+
+    if (own.n > 0 && !str_eq(own, site))
+        findings_add(f, CHECK_SENDERS, CHECK_OK,
+                     "In global.yml and in global silences, match these alerts by exported_site.",
+                     "Site " STR_FMT " receives alerts whose site label has another value. The "
+                     "global tier sets site=\"" STR_FMT
+                     "\", and keeps that value as exported_site.",
+                     STR_ARG(site), STR_ARG(site));
+}
+
 static void check_confused_replicas(const struct edge *e, struct str site, struct now now,
                                     struct findings *f)
 {
@@ -154,6 +168,8 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
         if (!a->firing)
             continue;
         check_replica_label(&copies, e, a, now, f);
+        if (f->counts[CHECK_SENDERS][CHECK_OK] == 0)
+            check_own_site_label(a, site, f);
         if (!is_repeated_here(a))
             continue;
         check_vmalert(a, site, f);

@@ -3,6 +3,7 @@
 #include "common/base/json/json_output.h"
 #include "common/core/api/api_v2_common.h"
 #include "common/core/api/http_params.h"
+#include "common/core/model/site_label.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
@@ -101,7 +102,7 @@ static void add_alert(struct json_writer *w, const struct global *g, const struc
     json_open_object(w);
     labels_put_json(w, "annotations", report->s.annotations);
     json_put_time(w, "endsAt", report->changed_wall_ms + MS_PER_H);
-    JSON_PUT(w, KV_HEX("fingerprint", labels_fingerprint(report->s.labels)));
+    JSON_PUT(w, KV_HEX("fingerprint", labels_fingerprint_at_site(report->s.labels, report->fp)));
     json_key_array(w, "receivers");
     JSON_OBJECT(w, KV("name", team->name));
     json_close_array(w);

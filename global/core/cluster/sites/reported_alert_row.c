@@ -3,12 +3,12 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
 #include "common/core/escalation/standby_record.h"
+#include "common/core/model/site_label.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 
 #include <errno.h>
 
 #define ELLIPSIS "…"
-#define SITE_LABEL "site"
 
 /* Limits on the total size of a row's labels and of its annotations. */
 #define LABELS_BYTES_MAX KIB(16)
@@ -90,15 +90,12 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
     return 0;
 }
 
-/* Sets the `site` label to the site in the edge's certificate, overriding any value in the row. */
+/* Sets the `site` label to the site in the edge's certificate, whatever the row says. */
 static struct labels with_site(struct arena *a, struct labels l, struct str site,
                                struct report_row_limits *limits)
 {
-    struct str reported = labels_get(l, STR(SITE_LABEL));
-
-    if (reported.n > 0 && !str_eq(reported, site))
-        limits->site_overwritten++;
-    return labels_with(a, l, STR(SITE_LABEL), site);
+    limits->site_overwritten += labels_name_other_site(l, site);
+    return labels_at_site(a, l, site);
 }
 
 static int read_state(const struct json_view *o, bool *ret_firing, struct err *err)

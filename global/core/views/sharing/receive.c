@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "common/core/model/site_label.h"
 #include "common/core/schema/scalar.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/edge_snapshot.h"
@@ -90,7 +91,7 @@ static void apply_changes(const struct stream *s, const struct snapshot_part *p,
     for (size_t i = 0; i < p->records_n; i++) {
         struct snapshot_record r = p->records[i];
 
-        r.labels = labels_with(a, r.labels, STR("site"), str_from(s->site->name));
+        r.labels = labels_at_site(a, r.labels, str_from(s->site->name));
         edge_snapshot_put(s->snapshot, &r);
     }
 }

@@ -4,6 +4,7 @@
 #include "common/base/mono_origin.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/services/sms_gateway.h"
+#include "common/core/model/site_label.h"
 #include "common/core/mute/silence.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/node/options.h"
@@ -343,7 +344,7 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
         .episode = was_firing ? report->s.episode : s->at.cursor,
         .firing = !a->resolved,
         .suppressed = a->suppressed,
-        .labels = labels_with(out_arena(out), a->labels, STR("site"), a->site),
+        .labels = labels_at_site(out_arena(out), a->labels, a->site),
         .starts_wall_ms = was_firing ? report->s.starts_wall_ms : now.wall_ms,
         .ends_wall_ms = a->resolved ? now.wall_ms : 0,
         .first_seen_wall_ms = was_firing ? report->s.first_seen_wall_ms : now.wall_ms,

@@ -2,6 +2,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
+#include "common/core/model/site_label.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/views/simulation/simulation.h"
 
@@ -55,7 +56,7 @@ int simulation_request_complete(struct simulation_request *r, struct arena *a, s
                        IDENTITY_NAME_MAX);
     if (r->wall_ms < FIRST_WALL_MS || r->wall_ms >= LAST_WALL_MS)
         return err_set(err, -EINVAL, "the time must be in the years 2000 to 2099");
-    r->labels = labels_with(a, r->labels, STR("site"), r->site);
+    r->labels = labels_at_site(a, r->labels, r->site);
     return 0;
 }
 
