@@ -137,6 +137,7 @@ paths:
                   tier: {type: string, enum: [edge, global]}
                   node: *text
                   site: {type: string, description: The site of a federated edge.}
+                  other_sites: {type: string, description: "The other sites whose edges are in the cluster of this edge, separated by commas."}
                   standby: {type: boolean, description: Whether a federated edge is on standby.}
                   unreachable: {type: integer, description: The number of sites that a global node cannot reach.}
                   unreachable_sites: {<<: *texts, description: The names of up to 5 of these sites.}

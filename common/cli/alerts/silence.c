@@ -368,7 +368,7 @@ static const struct cli_command commands[] = {
         .args = "MATCHER...",
         .summary = "Create a silence",
         .text = "Silences the alerts that match all of the given matchers, and prints the ID\n"
-                "of the new silence. A silence on an edge applies only at that edge's site. To\n"
+                "of the new silence. A silence on an edge applies only in that edge's cluster. To\n"
                 "silence the alerts at every site, use --all-sites.\n\n" CLI_HELP_MATCHERS
                 "\n\n" CLI_HELP_TIMES "\n\n"
                 "Example:\n"

@@ -71,6 +71,12 @@ void silences_print_scope(const struct am *am)
         cli_http_get(&am->http, "/api/tocsin/v1/node", &node, NULL) == 0) {
         if (str_eq_c(am_text_of(node.json, "tier"), "global"))
             table_print_line(stderr, "Silenced on the global tier, which covers all sites.");
+        else if (am_text_of(node.json, "other_sites").n > 0)
+            table_print_line(stderr,
+                             "Silenced at site " STR_FMT " and also at " STR_FMT
+                             ", because their edges share one cluster.",
+                             STR_ARG(am_text_of(node.json, "site")),
+                             STR_ARG(am_text_of(node.json, "other_sites")));
         else if (am_text_of(node.json, "site").n > 0)
             table_print_line(stderr,
                              "Silenced only at site " STR_FMT ", so other sites can still page. "

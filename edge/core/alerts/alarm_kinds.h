@@ -1,8 +1,8 @@
 /* The kinds of alarm that an edge raises about itself. health/alarms.h describes and raises them.
- * They are listed here because forwarding has to recognize alarms in order to skip them. */
+ * They are listed here because forwarding has to recognize alarms in order to skip most of them. */
 #pragma once
 
-#include "common/base/str.h"
+#include "common/core/model/labels.h"
 
 struct alert;
 struct edge;
@@ -19,6 +19,7 @@ enum alarm_id {
     ALARM_ALERTS_REJECTED,
     ALARM_EVENTS_REJECTED,
     ALARM_CERTIFICATE,
+    ALARM_OTHER_SITES,
     ALARM_KINDS
 };
 
@@ -38,3 +39,6 @@ bool edge_is_alarm(const struct edge *e, const struct alert *a);
  * is NULL for an edge without a federation. */
 bool edge_is_alarm_of(const struct edge *e, const struct federation_config *f,
                       const struct alert *a);
+/* Returns whether the labels are those of an alarm that must not be forwarded. A critical alarm is
+ * forwarded only if its routes at this edge notify no one. */
+bool edge_keeps_alarm(const struct edge *e, struct labels labels);

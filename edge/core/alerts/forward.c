@@ -3,7 +3,6 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stale_state.h"
-#include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward_waits.h"
 #include "edge/core/alerts/global_silences.h"
@@ -119,7 +118,7 @@ bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change,
     struct str cause = STR_EMPTY;
     bool sent;
 
-    if (!edge_is_federated(e) || edge_is_alarm(e, a))
+    if (!edge_is_federated(e))
         return false;
     sent = forward_last_sent(e, a, &cause);
     /* The spool already has this state, for example after a restart. The alert's own row still has

@@ -5,6 +5,7 @@
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/notify/notifier.h"
+#include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/alert_persistence.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
@@ -44,7 +45,8 @@ bool edge_forwards(const struct edge *e, struct labels labels)
 {
     const struct federation_config *f = edge_config(e)->federation;
 
-    return f != NULL && forward_selects(f, edge_config(e)->am->root, labels);
+    return f != NULL && forward_selects(f, edge_config(e)->am->root, labels) &&
+           !edge_keeps_alarm(e, labels);
 }
 
 /* ---- alerts that have not been repeated since the edge was down ----

@@ -2,6 +2,7 @@
 
 #include "common/core/api/response.h"
 #include "edge/core/api/routes.h"
+#include "edge/core/cluster/other_sites.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
 #include "edge/core/standby/standby.h"
@@ -31,6 +32,7 @@ void edge_node_info_request(struct edge *e, const struct engine_request *r, stru
     if (edge_is_federated(e))
         JSON_PUT(w, KV("site", edge_config(e)->federation->site),
                  kv_bool("standby", standby_is_on(edge_standby(e))));
+    json_put_nonempty(w, "other_sites", other_sites_text(e, out_arena(out)));
     json_key_object(w, "denied");
     put_denial(w, r, STR("POST"), STR("/api/v2/silences"), a);
     put_denial(w, r, STR("DELETE"), STR("/api/v2/silence/id"), a);

@@ -4,6 +4,7 @@
 #include "common/core/engine/cluster_driver.h"
 #include "common/core/notify/peer_turns.h"
 #include "edge/core/alerts/am_import.h"
+#include "edge/core/cluster/other_sites.h"
 
 struct edge_sources;
 struct gossip_part_type;
@@ -53,6 +54,7 @@ struct edge_cluster {
     /* When the Alertmanager peers were last asked for their notification logs, or 0 if never. */
     int64_t asked_mono_ms;
     struct edge_cluster_duty duty;
+    struct other_sites other_sites;
     /* During shutdown, the deadline for leaving the cluster even if gossip is still unsent. 0 until
      * all notifications have finished. */
     int64_t leave_mono_ms;

@@ -14,7 +14,8 @@ enum {
     FIELD_DIGEST = 7,
     FIELD_ENDED = 8,
     FIELD_BEGUN = 9,
-    FIELD_LINGERING = 10
+    FIELD_LINGERING = 10,
+    FIELD_SITE = 11
 };
 /* Field number within a label set. The field repeats, alternating between names and values. */
 enum { BEGUN_TEXT = 1 };
@@ -81,6 +82,9 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct are
     case FIELD_PEER:
         (void)pb_get_text(r, f, &ret->peer);
         break;
+    case FIELD_SITE:
+        (void)pb_get_text(r, f, &ret->site);
+        break;
     case FIELD_KIND:
         (void)pb_get_u64(f, &ret->kind);
         break;
@@ -124,7 +128,7 @@ int sources_message_read(struct str bytes, struct arena *a, struct sources_messa
     struct pb_field f;
     size_t begun = count_fields(r, FIELD_BEGUN);
 
-    *ret = (struct sources_message){.peer = STR_EMPTY, .ended = STR_EMPTY};
+    *ret = (struct sources_message){.peer = STR_EMPTY, .site = STR_EMPTY, .ended = STR_EMPTY};
     if (begun > SOURCES_MAX)
         pb_fail(&r, 0, "too many inhibiting alerts");
     else
@@ -147,6 +151,7 @@ void sources_message_add(struct buf *b, const struct sources_message *m)
     pb_put_u64(b, FIELD_DIGEST, m->digest);
     pb_put_bytes(b, FIELD_ENDED, m->ended);
     pb_put_bytes(b, FIELD_LINGERING, m->lingering);
+    pb_put_bytes(b, FIELD_SITE, m->site);
 }
 
 void sources_message_add_begun(struct buf *b, struct labels l)

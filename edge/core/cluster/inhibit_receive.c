@@ -342,6 +342,8 @@ static void receive_message(struct edge *e, struct source_origin *o,
 {
     if (m->kind == SOURCES_REQUEST)
         receive_request(e, o, m);
+    else if (other_sites_note(e, m->site)) /* Its sources would hide this site's alerts. */
+        (void)drop_all(e, o);
     else if (!edge_has_inhibit_rules(e))
         return;
     else if (m->kind == SOURCES_DIFF)

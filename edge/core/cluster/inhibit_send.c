@@ -127,6 +127,7 @@ static struct sources_message message_header(const struct edge *e, enum sources_
     const struct edge_sources *s = cluster->sources;
 
     return (struct sources_message){.peer = gossip_self(cluster->base.gossip)->name,
+                                    .site = other_sites_own(e),
                                     .kind = kind,
                                     .boot = s->boot,
                                     .seq = s->seq,

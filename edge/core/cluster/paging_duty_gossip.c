@@ -148,6 +148,8 @@ int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
 
     if (read_duty(in->part.data, &h, &err) < 0)
         return -EINVAL;
+    if (d != NULL && is_alive(m, h.peer))
+        (void)other_sites_note(e, h.site);
     if (d == NULL || !str_eq(h.site, edge_config(e)->federation->site) ||
         !str_eq(h.group, edge_options(e)->group) || !is_alive(m, h.peer) ||
         !is_newer(&m->duty, h.peer, h.seq, in->now.mono_ms)) {

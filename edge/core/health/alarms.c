@@ -6,6 +6,7 @@
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/transitions.h"
+#include "edge/core/cluster/other_sites.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/status.h"
@@ -92,10 +93,11 @@ void edge_alarm_raise_expiring(struct edge *e, struct labels labels, struct str 
         put_alarm(e, labels, summary, ALARM_EXPIRY_MS, forward_admits(e, 1, out), now, out);
 }
 
+/* An alarm is small, so a full spool still takes it. */
 static void set_alarm(struct edge *e, struct labels labels, struct str summary, bool firing,
                       struct now now, struct out *out)
 {
-    edge_alarm_raise(e, labels, summary, firing, false, now, out);
+    edge_alarm_raise(e, labels, summary, firing, true, now, out);
 }
 
 bool edge_alarm_is_firing(const struct edge *e, struct labels labels)
@@ -103,6 +105,17 @@ bool edge_alarm_is_firing(const struct edge *e, struct labels labels)
     const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
 
     return a != NULL && a->firing;
+}
+
+/* Returns whether the alarm must be raised or resolved. A reload can remove the integrations of a
+ * firing alarm, which is then raised again in order to forward it. */
+static bool must_set(const struct edge *e, struct labels labels, bool wanted)
+{
+    const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
+
+    if (a == NULL || !a->firing)
+        return wanted;
+    return !wanted || (!a->forwarded && edge_forwards(e, labels));
 }
 
 /* Senders set an end time a few minutes ahead, so a very distant one identifies an alert raised by
@@ -146,7 +159,7 @@ static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now n
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, a);
     struct str summary = alarm_kinds[which].summary, why = STR_EMPTY;
 
-    if (wanted == edge_alarm_is_firing(e, labels))
+    if (!must_set(e, labels, wanted))
         return;
     if (!wanted && spool_pending(uplink_spool(edge_uplink(e))) > 0 &&
         now.mono_ms - edge_started_at(e).mono_ms <= ALARM_SETTLE_MS)
@@ -186,6 +199,19 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
             "redundancy. Check that all edges are running and can reach each other.",
             missing, edge_config(e)->federation->peers.expected);
     set_alarm(e, labels, summary, wanted, now, out);
+}
+
+void edge_alarm_other_sites(struct edge *e, bool firing, struct now now, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct labels labels = alarm_labels(e, ALARM_OTHER_SITES, STR_EMPTY, NULL, a);
+
+    if (must_set(e, labels, firing))
+        set_alarm(e, labels,
+                  firing ? arena_fmt(a, OTHER_SITES_PROBLEM " " OTHER_SITES_ACTION,
+                                     other_sites_own(e).p, other_sites_text(e, a).p)
+                         : alarm_kinds[ALARM_OTHER_SITES].summary,
+                  firing, now, out);
 }
 
 /* ---- clocks ---- */
@@ -320,7 +346,7 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
         bool wanted = band == &expiry_bands[i];
         struct labels labels = alarm_labels(e, ALARM_CERTIFICATE, what, &expiry_bands[i], a);
 
-        if (wanted != edge_alarm_is_firing(e, labels))
+        if (must_set(e, labels, wanted))
             set_alarm(e, labels, summary, wanted, now, out);
     }
 }
@@ -331,7 +357,7 @@ static void set_health(struct edge *e, unsigned which, bool firing, struct str s
 {
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, out_arena(out));
 
-    if (firing != edge_alarm_is_firing(e, labels))
+    if (must_set(e, labels, firing))
         set_alarm(e, labels, summary.n > 0 ? summary : alarm_kinds[which].summary, firing, now,
                   out);
 }

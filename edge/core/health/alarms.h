@@ -76,3 +76,14 @@ void edge_alarm_resolve_receivers(struct edge *e, edge_alarm_fails fails, struct
 /* Raises TocsinEventsRejected. `sender` is empty if the request had no valid key. */
 void edge_alarm_events_rejected(struct edge *e, struct str sender, struct str summary,
                                 struct now now, struct out *out);
+
+/* The texts of the alarm about other sites in the cluster, which the status check also uses. */
+#define OTHER_SITES_PROBLEM \
+    "The edges of site %s share their cluster with edges of %s. A silence for one of these sites " \
+    "can mute the standby and the local receivers of the others, and a silence at an edge also " \
+    "stops their pages."
+#define OTHER_SITES_ACTION \
+    "Give each site its own cluster, by listing only its own edges in --cluster.peer and " \
+    "restarting them together."
+
+void edge_alarm_other_sites(struct edge *e, bool firing, struct now now, struct out *out);

@@ -2,6 +2,7 @@
 
 #include "common/core/metrics/metrics_writer.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/other_sites.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 
@@ -15,6 +16,8 @@ struct edge_peers {
     int64_t changed_mono_ms; /* when `missing` last changed */
     int64_t since_mono_ms;   /* since when `missing` has been above 0 */
     size_t logged;           /* the value of `missing` that was logged last */
+    /* Whether the alarm about other sites was last raised or resolved. */
+    enum { SITES_UNCHECKED, SITES_SEPARATE, SITES_MIXED } sites;
 };
 
 struct edge_peers *edge_peers_new(void)
@@ -48,6 +51,23 @@ static void log_missing(struct edge *e, struct out *out)
                 KV("expected", expected));
 }
 
+/* Returns when to check again. */
+static int64_t check_sites(struct edge *e, struct now now, struct out *out)
+{
+    struct edge_peers *p = edge_modules(e)->peers;
+    int64_t next_ms = other_sites_next_ms(e);
+    int64_t heard_ms = edge_started_at(e).mono_ms + PEERS_HOLD_MS;
+    bool is_mixed = next_ms != TIME_NEVER;
+
+    /* A restored alarm keeps firing until the peers have had time to name their sites. */
+    if (!is_mixed && now.mono_ms < heard_ms)
+        return heard_ms;
+    if (p->sites != (is_mixed ? SITES_MIXED : SITES_SEPARATE))
+        edge_alarm_other_sites(e, is_mixed, now, out);
+    p->sites = is_mixed ? SITES_MIXED : SITES_SEPARATE;
+    return next_ms;
+}
+
 int64_t edge_peers_run(struct edge *e, struct now now, struct out *out)
 {
     struct edge_peers *p = edge_modules(e)->peers;
@@ -71,7 +91,7 @@ int64_t edge_peers_run(struct edge *e, struct now now, struct out *out)
         wake = p->changed_mono_ms + PEERS_HOLD_MS;
     if (missing > 0 && !due)
         wake = min_i64(wake, p->since_mono_ms + PEERS_ALARM_MS);
-    return wake;
+    return min_i64(wake, check_sites(e, now, out));
 }
 
 void edge_peers_metrics(const struct edge *e, struct metrics *m)

@@ -1,4 +1,5 @@
-/* Compares the number of edges in the cluster with the number that the federation file expects.
+/* Compares the number of edges in the cluster with the number that the federation file expects,
+ * and reports edges of other sites.
  * After the initial wait at startup, missing peers do not restrict this edge in any way. They are
  * only reported, by /-/ready, in metrics, in the log and with an alarm. */
 #pragma once

@@ -9,6 +9,8 @@
 #include "edge/core/alerts/sender_clocks.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
+#include "edge/core/cluster/other_sites.h"
+#include "edge/core/health/alarms.h"
 #include "edge/core/health/first_alert.h"
 #include "edge/core/health/heartbeat_monitors.h"
 #include "edge/core/health/missing_receivers.h"
@@ -158,6 +160,15 @@ static void check_labels(struct edge *e, const char *node, struct now now, struc
     probe_check_silences(e, node, labels, now, f);
 }
 
+static void check_other_sites(const struct edge *e, struct findings *f)
+{
+    struct str others = other_sites_text(e, f->arena);
+
+    if (others.n > 0)
+        findings_add(f, CHECK_EDGES, CHECK_WARNING, OTHER_SITES_ACTION, OTHER_SITES_PROBLEM,
+                     other_sites_own(e).p, others.p);
+}
+
 static void check_spelling(const struct edge_config *c, struct findings *f)
 {
     struct error_list typos = {0};
@@ -200,6 +211,7 @@ static struct str report(struct edge *e, struct str request, struct now now, str
     check_standby(e, node, now, &f, w);
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
     check_labels(e, node, now, &f);
+    check_other_sites(e, &f);
     missing_receivers_findings(e, &f);
     check_spelling(edge_config(e), &f);
     probe_write_paths(e, request, now, w);

@@ -118,8 +118,8 @@ struct report {
     bool silenced;           /* A global silence matches the alert. See silences/silences.h. */
     /* The edge reports a silence that is presumably its copy of the matching global silence. */
     bool silenced_by_copy;
-    /* The edge reports its copy of a global silence, but the incident was reassigned, so the copy
-     * may be for the wrong team. */
+    /* The edge reports its copy of a global silence, but only `silenced` counts. The copy may come
+     * from another site, or be for the team from which the incident was reassigned. */
     bool ignores_copy;
     struct episode_id joined; /* The episode with which the report first joined its incident. */
     struct firing_answers answers; /* How the groups of the incident's acks count it. */

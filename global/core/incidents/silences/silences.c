@@ -296,7 +296,7 @@ bool global_silences_apply(const struct global *g, struct report *report)
     report_set_silenced(report,
                         global_silences_mute(g, report->s.labels, ALERT_FROM_EDGE, assigned));
     report->silenced_by_copy &= is_copy;
-    report->ignores_copy = assigned != NULL && is_copy;
+    report->ignores_copy = is_copy && (assigned != NULL || !report->silenced);
     return silenced != report->silenced || ignored != report->ignores_copy;
 }
 
