@@ -90,14 +90,51 @@ void ends_find_earlier(struct incident *i)
         gaps_open_first(i, max_i64(a->mirror_ended_mono_ms, a->alert_ended_mono_ms));
 }
 
+bool ends_follow_resolve(const struct incident *i, const struct report *report)
+{
+    return !report->s.firing && i->facts.shared.ends.gaps > 0 &&
+           report->firing.episode.to_mono_ms < i->refired_mono_ms;
+}
+
+static bool spans(const struct report *report, int64_t gap_end_mono_ms)
+{
+    return report->firing.previous.to_mono_ms < gap_end_mono_ms &&
+           report->firing.episode.from_mono_ms >= gap_end_mono_ms;
+}
+
+static bool last_gap_ended_firings(const struct incident *i)
+{
+    return i->facts.shared.ends.gaps > 0 &&
+           i->facts.shared.ends.notified == i->facts.shared.ends.gaps;
+}
+
+void ends_apply_to_report(const struct incident *i, struct report *report)
+{
+    if (last_gap_ended_firings(i) && spans(report, i->refired_mono_ms))
+        episodes_begin_firing(report);
+}
+
+void ends_apply_to_reports(struct global *g, struct incident *i, struct out *out)
+{
+    struct report *report;
+
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        struct episode_id first = report->firing.first;
+
+        ends_apply_to_report(i, report);
+        if (episode_id_cmp(first, report->firing.first) != 0)
+            report_put(g, report, out);
+    }
+    ack_coverage_review(g, i);
+}
+
 static void begin_firings(const struct global *g, struct incident *i, int64_t after_mono_ms,
                           struct out *out)
 {
     struct report *report;
 
     TAILQ_FOREACH (report, &i->holding, holding_link) {
-        if (report->firing.previous.to_mono_ms < after_mono_ms &&
-            report->firing.episode.from_mono_ms >= after_mono_ms) {
+        if (spans(report, after_mono_ms)) {
             episodes_begin_firing(report);
             report_put(g, report, out);
         }

@@ -18,6 +18,11 @@ bool ends_include(const struct incident *i, const struct report *report);
 /* M1: if the facts from other nodes concern only episodes before the one for which this node opened
  * the incident, opens the gap in between. */
 void ends_find_earlier(struct incident *i);
+/* M10: a node that catches up receives the sites' backlogs and the mirrors in any order. These
+ * functions apply the last gap that another node has recorded to the rows from before its end. */
+bool ends_follow_resolve(const struct incident *i, const struct report *report);
+void ends_apply_to_report(const struct incident *i, struct report *report);
+void ends_apply_to_reports(struct global *g, struct incident *i, struct out *out);
 /* Marks the acknowledgements as outlived or lapsed. Returns whether any has changed. */
 bool ends_apply_to_acks(struct incident *i);
 

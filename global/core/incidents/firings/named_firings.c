@@ -292,3 +292,14 @@ bool incident_has_paged_or_acked(const struct incident *i, const struct report *
     }
     return report_episode_is_in_set(report, &stepped);
 }
+
+bool named_lists_episode(const struct incident *i, const struct report *report)
+{
+    VEC_EACH (&i->facts.messages, const struct message_fact, message) {
+        const struct firing_set listed = {.listed = message->firings.listed};
+
+        if (report_episode_is_in_set(report, &listed))
+            return true;
+    }
+    return false;
+}

@@ -28,6 +28,8 @@ void named_review(const struct global *g, struct incident *i);
 bool named_all_are_new(const struct global *g, const struct incident *i);
 /* Returns whether a step or an ack of the incident has included the report's last episode. */
 bool incident_has_paged_or_acked(const struct incident *i, const struct report *report);
+/* Returns whether a message has listed the report's last episode, instead of only counting it. */
+bool named_lists_episode(const struct incident *i, const struct report *report);
 /* Returns whether a page has named the report's firing. */
 bool named_includes(const struct global *g, const struct incident *i, const struct report *report);
 /* Returns whether the report's firing is unanswered and unsuppressed, and no page has named it. */

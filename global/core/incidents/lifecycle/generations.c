@@ -37,6 +37,11 @@ uint64_t generation_next(const struct global *g, const struct dedup *d)
     return d->mirror_generation + 1;
 }
 
+bool generation_is_open_elsewhere(const struct dedup *d, uint64_t generation)
+{
+    return d->generation < generation && d->mirror_generation == generation && d->mirror_open;
+}
+
 bool incident_ended_since(const struct global *g, const struct report *report, struct arena *a)
 {
     const struct dedup *d = dedup_find(g, incident_key_of(g, report, a));

@@ -19,6 +19,8 @@ struct out;
 
 /* Returns the generation number for a new incident with this key. */
 uint64_t generation_next(const struct global *g, const struct dedup *d);
+/* Returns whether `generation` is the key's newest, is open elsewhere, and has not begun here. */
+bool generation_is_open_elsewhere(const struct dedup *d, uint64_t generation);
 /* Returns whether no one has been notified of the incident or has acted on it. Always returns false
  * for a system incident, and if there is only one global node. */
 bool generation_is_untouched(const struct global *g, const struct incident *i);

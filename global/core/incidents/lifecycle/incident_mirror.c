@@ -15,6 +15,7 @@
 #include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/incidents/firings/ack_coverage.h"
+#include "global/core/incidents/firings/ends.h"
 #include "global/core/incidents/firings/unrelayed_peers.h"
 #include "global/core/incidents/lifecycle/force_resolve.h"
 #include "global/core/incidents/lifecycle/generations.h"
@@ -292,8 +293,10 @@ static unsigned merge_facts(struct global *g, struct incident *i, const struct i
     /* M4: the answer also ends a run that its node did not know yet. */
     if (!was_acked && incident_acked(i) && remote->facts.shared.at.run < shared->at.run)
         facts_answers_end_run(&i->facts);
-    if (shared->ends.gaps > gaps)
+    if (shared->ends.gaps > gaps) {
         i->refired_mono_ms = past_wall_to_mono(g, shared->ends.at_wall_ms);
+        ends_apply_to_reports(g, i, out);
+    }
     if (order > 0)
         follow_step(g, i);
     else if (order == 0 && shared->at.step >= 0)
@@ -461,6 +464,7 @@ static struct incident *create_missing(struct global *g, const struct mirror_upd
     struct incident *i;
 
     incident_follow_generation(g, d, out);
+    incident_follow_paged_firings(g, d, remote, out);
     i = manual_incident_adopt(g, d, remote, out);
     if (i != NULL)
         incident_merge_mirrors(g, i, out);
@@ -503,12 +507,6 @@ static void reclaim_forced_alerts(struct global *g, struct incident *i, struct i
     incident_adopt_forced_alerts(g, i, last, out);
 }
 
-/* Returns whether `generation` is the key's newest, is open elsewhere, and has not begun here. */
-static bool lacks_open_generation(const struct dedup *d, uint64_t generation)
-{
-    return d->generation < generation && d->mirror_generation == generation && d->mirror_open;
-}
-
 /* Applies a valid mirror, whose body `o` has been read into `remote`. `i` is NULL if this node does
  * not have the incident. */
 static void apply_mirror(struct global *g, struct incident *i, const struct mirror_update *u,
@@ -545,7 +543,8 @@ static void apply_mirror(struct global *g, struct incident *i, const struct mirr
     if (JSON_GET(o, NULL, INTO("current_key", &current_key)) == 0 && current_key.n == DEDUP_KEY_N &&
         remote->generation >= d->generation)
         incident_follow_key(g, d, current_key, out);
-    if (i == NULL && node_context(g)->started && lacks_open_generation(d, remote->generation))
+    if (i == NULL && node_context(g)->started &&
+        generation_is_open_elsewhere(d, remote->generation))
         unrelayed_apply_alert(g, o, out);
 }
 

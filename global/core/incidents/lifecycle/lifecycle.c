@@ -485,6 +485,11 @@ static struct incident *forced_original(const struct global *g, const struct ded
     struct incident *continued =
         continues_forced_firing(g, report) ? report->incident : forced_at_peer(g, report);
 
+    /* M8: the node that has opened the next incident may have seen a gap that a backlog hides. */
+    if (continued != NULL && generation_is_open_elsewhere(d, newest) &&
+        !stream_cursors_has(&continued->facts.shared.notified_known, report->stream->uuid,
+                            report->s.epoch, report->s.episode))
+        return NULL;
     if (continued != NULL) {
         forced_alerts_add(continued, report);
         if (!report_is_bystander(report))
@@ -545,6 +550,8 @@ void lifecycle_join(struct global *g, struct report *report, struct out *out)
         inhibition_note_report(g, report);
     }
     episodes_follow_end(g, report, i->facts.shared.ends.notified);
+    if (!over || i != last) /* Otherwise, this report has just ended the gap. */
+        ends_apply_to_report(i, report);
     standing_follow_firing(g, report);
     if (over && i == last)
         suppressed_note_return(g, report);
@@ -792,6 +799,36 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     move_firing_reports(g, i, old, out);
     incident_merge_mirrors(g, i, out);
     incident_changed(g, i);
+}
+
+void incident_follow_paged_firings(struct global *g, struct dedup *d, const struct incident *remote,
+                                   struct out *out)
+{
+    struct incident *old = d->last, *i = NULL;
+    struct report *report, *next;
+
+    if (!node_context(g)->started || old == NULL || !old->facts.shared.forced ||
+        !generation_is_open_elsewhere(d, remote->generation))
+        return;
+    TAILQ_FOREACH_SAFE (report, &old->holding, holding_link, next) {
+        if (!named_lists_episode(remote, report))
+            continue;
+        forced_alerts_remove_resolved(old, report);
+        incident_remove_report(report);
+        episodes_begin_firing(report);
+        if (i == NULL) {
+            struct subject subject = subject_of(g, report, out_arena(out));
+
+            i = open_incident(g, d, &subject, out);
+        }
+        add_report(g, i, report, out);
+        report_put(g, report, out);
+    }
+    if (i == NULL)
+        return;
+    gaps_close(i, node_now(g).mono_ms);
+    incident_merge_mirrors(g, i, out);
+    incident_changed(g, old);
 }
 
 void incident_follow_key(struct global *g, struct dedup *d, struct str current_key, struct out *out)

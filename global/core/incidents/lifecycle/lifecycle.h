@@ -34,6 +34,9 @@ void incident_resolve_if_idle(struct global *g, struct incident *i, const char *
  * node is superseded and its firing reports move over, so that all nodes use the same incident
  * again. */
 void incident_follow_generation(struct global *g, struct dedup *d, struct out *out);
+/* M8: takes the alerts for which the open incident `remote` has paged out of a forced resolve. */
+void incident_follow_paged_firings(struct global *g, struct dedup *d, const struct incident *remote,
+                                   struct out *out);
 /* Sends the alerts that now have `current_key` to the incident that another node opened under `d`,
  * before a reload changed their key. */
 void incident_follow_key(struct global *g, struct dedup *d, struct str current_key,

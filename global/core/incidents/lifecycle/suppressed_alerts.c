@@ -4,6 +4,7 @@
 #include "global/core/cluster/replication/cluster.h"
 #include "global/core/cluster/replication/node_status.h"
 #include "global/core/config/config.h"
+#include "global/core/incidents/firings/ends.h"
 #include "global/core/incidents/firings/named_firings.h"
 #include "global/core/incidents/lifecycle/generations.h"
 #include "global/core/incidents/lifecycle/incident_rows.h"
@@ -80,6 +81,8 @@ void suppressed_resolve_after(struct global *g, const struct report *report, str
     struct incident *i = report->incident;
 
     if (report_is_bystander(report) || !may_resolve(i) || has_older_peer(g))
+        return;
+    if (ends_follow_resolve(i, report)) /* Another node has reopened the incident since. */
         return;
     /* M5: a suppression by itself only pauses the run. */
     if (incident_involved_count(i) > 0 &&
