@@ -25,7 +25,6 @@ import json
 import sys
 
 ACK_GRACE_S = 3.0      # a page that was on its way when the ack was answered
-APART_S = 0.5          # a node cannot know of a page that another node sent this recently
 IN_FLIGHT_S = 10.0     # a page accepted so long before a kill may be unknown to the node that sent it
 OF_ITSELF = "Tocsin"   # alerts that the hierarchy raises about itself
 
@@ -166,21 +165,12 @@ def node_of(page):
     return page["body"]["externalURL"]
 
 
-def crossed(h, first, second):
-    """Returns whether two nodes paged for two sites at the same moment, which is the exception sender_unaware. After a failure, each
-    site can have its own paging node, and both nodes end the incident's group_wait together."""
-    sites = {p["edge"].split("/")[0] for p in h.posts if p["began"] <= second["at"] and [title_of(second), "firing"] in p["changes"]}
-    failures = [k["at"] for k in h.kills] + [c["began"] for c in h.cuts]
-    return (second["at"] - first["at"] <= APART_S and node_of(first) != node_of(second) and len(sites) > 1 and
-            any(at <= second["at"] for at in failures))
-
-
 def repeat_faults(h):
     """A page comes twice only with a mark, and only for a reason."""
     faults, seen = [], collections.defaultdict(list)
     for p in h.pages:
         before = seen[tuple_of(p)]
-        if before and not crossed(h, before[-1], p):
+        if before:
             cause = p["body"]["tocsin"]["possible_duplicate"]
             pair = f"{title_of(p)} {tuple_of(p)}, {p['at'] - before[-1]['at']:.1f} s apart, from {node_of(before[-1])} and {node_of(p)}"
             if not cause:

@@ -157,14 +157,13 @@ def test_a_cut_explains_a_marked_repeat():
     assert faults(rows, pages) == []
 
 
-@pytest.mark.parametrize("edge, apart, node, killed, sound_so", [
-    ("ams1/e1", 0.1, "g2", True, True), ("ams1/e1", 0.7, "g2", True, False), ("fra1/e2", 0.1, "g2", True, False),
-    ("ams1/e1", 0.1, "g1", True, False), ("ams1/e1", 0.1, "g2", False, False)])
-def test_two_nodes_page_for_two_sites_at_the_end_of_group_wait(edge, apart, node, killed, sound_so):
+@pytest.mark.parametrize("apart", [0, 0.1, 0.7])
+def test_two_nodes_that_page_for_two_sites_after_a_failure_need_the_mark(apart):
     rows, pages = sound()
-    rows = [post(28, ("A", "firing"), edge=e) for e in ("fra1/e1", edge)] + [r for r in rows if killed or r["kind"] != "kill"]
-    pages += [page(30, "ia", "A", step=7), page(30 + apart, "ia", "A", step=7, node=node)]
-    assert any("repeated without a mark: A" in f for f in faults(rows, pages)) != sound_so
+    rows[:0] = [post(28, ("A", "firing"), edge=e) for e in ("fra1/e1", "ams1/e1")]
+    assert any(r["kind"] == "kill" and r["at"] < T + 30 for r in rows)
+    pages += [page(30, "ia", "A", step=7), page(30 + apart, "ia", "A", step=7, node="g2")]
+    assert any("repeated without a mark: A" in f for f in faults(rows, pages))
 
 
 def test_what_a_node_that_was_cut_off_has_opened_late_is_no_loss():
