@@ -32,11 +32,25 @@ static bool is_too_soon(const struct paths *p, const struct message *m)
     return false;
 }
 
+/* M8: The interim node keeps paging duty for as long as it has pages pending. A page that it sends
+ * within DIGEST_S was pending, so it has postponed the takeover by the preferred node. */
+static int duty_returned_at(const struct paths *p, const struct event *fault,
+                            const struct message *m)
+{
+    int at = duty_settled_at(p, fault);
+
+    for (const struct message *o = p->record->messages.v; o < m; o++) {
+        if (o->is_page && o->node > m->node && m->node >= G1 && o->t > at && o->t <= at + DIGEST_S)
+            at = o->t;
+    }
+    return at;
+}
+
 /* Returns whether the fault can cause the mark. */
 static bool explains(const struct paths *p, const struct event *e, const struct message *m,
                      int since)
 {
-    int ends = m->mark == MARKED_OTHER ? duty_settled_at(p, e) : e->t + e->span;
+    int ends = m->mark == MARKED_OTHER ? duty_returned_at(p, e, m) : e->t + e->span;
 
     if (e->t > m->t || ends < since)
         return false;
@@ -79,12 +93,23 @@ static bool follows_shift_change(const struct record *r, const struct message *m
     return m->t <= changed_at + 2 * DIGEST_S;
 }
 
+/* R7: The page to an added responder is no step, so it is not the cause of the next one. */
+static bool pages_responder(const struct record *r, const struct message *o, int incident)
+{
+    VEC_EACH (&r->events, const struct event, e) {
+        if (e->verb == RESPONDER && e->incident == incident && e->user == (int)o->to &&
+            e->t <= o->t)
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether `o` is a page of a step before the one that caused `m`. */
 static bool is_earlier_step(const struct record *r, const struct message *o,
                             const struct message *m, int incident)
 {
     if (!o->is_page || !HAS(o->incidents, incident) || o->method == BY_STANDBY ||
-        o->method == BY_CALL)
+        o->method == BY_CALL || pages_responder(r, o, incident))
         return false;
     if (o->mark == UNMARKED)
         return o->t < m->t;
