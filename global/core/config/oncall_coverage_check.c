@@ -1,6 +1,7 @@
 #include "global/core/config/oncall_coverage_check.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/edit_overlay/schedule_teams.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/rotation.h"
@@ -288,8 +289,10 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
     bool *checked = xcalloc(c->policies_n, sizeof(*checked));
 
     for (size_t i = 0; i < c->schedules_n; i++) {
-        check_schedule(&c->schedules[i], from_wall_ms, zones,
-                       warnings_for(c, &c->schedules[i], NULL, ret));
+        struct error_list *own = warnings_for(c, &c->schedules[i], NULL, ret);
+
+        check_schedule(&c->schedules[i], from_wall_ms, zones, own);
+        schedule_note_owners(c, &c->schedules[i], own);
         gaps[i] = schedule_gaps(&c->schedules[i], from_wall_ms, zones);
     }
     for (size_t i = 0; i < c->teams_n; i++) {

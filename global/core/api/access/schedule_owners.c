@@ -35,6 +35,6 @@ struct str override_denial(const struct global *g, const struct engine_request *
         return missing_role_error(c, r->who.user, ROLE_RESPONDER, missing, a);
     return arena_fmt(a,
                      "permission denied: " STR_FMT " is not on schedule " STR_FMT
-                     " and is not a member of a team that uses it",
+                     " and is not a member of a team that owns it",
                      STR_ARG(r->who.user), STR_ARG(s->name));
 }
