@@ -60,14 +60,19 @@ static int compare(const struct incident_action *a, const struct incident_action
                                           : strcmp(a->id, b->id);
 }
 
+static bool is_unsent_update(const struct incident_action *d)
+{
+    return action_is_update(d) && !d->announced;
+}
+
 /* Returns the index of the action to evict. It prefers the oldest action that pages no one, because
- * evicting a request for responders would also cancel its pages. An active attachment always stays.
- */
+ * evicting a request for responders or a waiting update would also cancel its messages. An active
+ * attachment always stays. */
 static size_t eviction_index(const struct incident_facts *f)
 {
     for (size_t n = 0; n < f->actions.n; n++) {
         if (f->actions.v[n].n == 0 && !f->actions.v[n].urgent &&
-            !action_is_attachment(f, &f->actions.v[n]))
+            !is_unsent_update(&f->actions.v[n]) && !action_is_attachment(f, &f->actions.v[n]))
             return n;
     }
     return action_is_attachment(f, &f->actions.v[0]) ? 1 : 0;
@@ -86,7 +91,7 @@ static bool insert(struct incident_facts *f, const struct incident_action *d)
     if (f->actions.n >= INCIDENT_ACTIONS_MAX) {
         size_t victim = eviction_index(f);
 
-        if (at <= victim && d->n == 0 && !action_is_attachment(f, d))
+        if (at <= victim && d->n == 0 && !is_unsent_update(d) && !action_is_attachment(f, d))
             return false;
         VEC_REMOVE(&f->actions, victim);
         at -= victim < at;

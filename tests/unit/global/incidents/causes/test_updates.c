@@ -160,6 +160,24 @@ static void a_reply_does_not_replace_the_comment_in_the_related_list(void **stat
     world_clear(&w);
 }
 
+static void notes_do_not_displace_a_waiting_update(void **state UNUSED)
+{
+    struct world w;
+
+    start_attached(&w);
+    (void)act(&w, "Switch", "update", TEXT_OF("booting"));
+    for (int n = 0; n < INCIDENT_ACTIONS_MAX + 5; n++) {
+        char body[32];
+
+        snprintf(body, sizeof(body), TEXT_OF("note %d"), n);
+        advance(&w, 100);
+        assert_answer(&w, act(&w, "Switch", "note", body), 200, "");
+    }
+    run(&w, 120);
+    assert_int_equal(sent(&w, "//db/", "booting"), 1);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +190,7 @@ int main(void)
         cmocka_unit_test(an_update_is_never_a_call_or_a_page_at_a_service),
         cmocka_unit_test(a_reply_to_an_update_acknowledges_nothing),
         cmocka_unit_test(a_reply_does_not_replace_the_comment_in_the_related_list),
+        cmocka_unit_test(notes_do_not_displace_a_waiting_update),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
