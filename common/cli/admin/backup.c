@@ -3,6 +3,7 @@
 #include "common/cli/admin/backup.h"
 
 #include "common/base/arrays.h"
+#include "common/cli/lib/temp_directory.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/clock_and_entropy.h"
 
@@ -83,17 +84,17 @@ struct names {
     size_t n, cap;
 };
 
-static bool is_in_series(const char *name, const char *series)
+static bool is_in_series(const char *name, const char *series, const char *suffix)
 {
     struct str s = str_from(name);
 
-    return s.n == strlen(series) + strlen("20260131T130000Z" BACKUP_SUFFIX) &&
-           str_starts(s, str_from(series)) && str_ends(s, STR(BACKUP_SUFFIX));
+    return s.n == strlen(series) + strlen("20260131T130000Z") + strlen(suffix) &&
+           str_starts(s, str_from(series)) && str_ends(s, str_from(suffix));
 }
 
-/* Lists the backups whose names start with `series`, sorted from oldest to newest. */
-static int list_backups(const char *directory, const char *series, struct names *ret,
-                        struct err *err)
+/* Lists the names of a series that end with `suffix`, sorted from oldest to newest. */
+static int list_series(const char *directory, const char *series, const char *suffix,
+                       struct names *ret, struct err *err)
 {
     const struct dirent *e;
     DIR *dir = opendir(directory);
@@ -101,7 +102,7 @@ static int list_backups(const char *directory, const char *series, struct names 
     if (dir == NULL)
         return err_set(err, -errno, "%s: %s", directory, strerror(errno));
     while ((e = readdir(dir)) != NULL) {
-        if (is_in_series(e->d_name, series))
+        if (is_in_series(e->d_name, series, suffix))
             *ARENA_PUSH(cli_arena(), ret) = arena_str(cli_arena(), str_from(e->d_name));
     }
     (void)closedir(dir);
@@ -115,13 +116,28 @@ static void remove_old(const char *directory, const char *series, size_t keep)
     struct names names = {0};
     struct err err;
 
-    if (list_backups(directory, series, &names, &err) < 0)
+    if (list_series(directory, series, BACKUP_SUFFIX, &names, &err) < 0)
         cli_warn("cannot delete old backups: %s", err.text);
     for (size_t i = 0; i + keep < names.n; i++) {
         const char *path = cli_text("%s/%s", directory, names.v[i].p);
 
         if (unlink(path) < 0)
             cli_warn("cannot delete the old backup %s: %s", path, strerror(errno));
+    }
+}
+
+/* Removes the work directories of killed backups. A running backup has locked its own. */
+static void remove_unfinished(const char *directory, const char *series)
+{
+    struct names names = {0};
+    struct temp_directory work;
+    struct err err;
+
+    if (list_series(directory, series, BACKUP_SUFFIX BACKUP_WORK_SUFFIX, &names, &err) < 0)
+        return;
+    for (size_t i = 0; i < names.n; i++) {
+        if (temp_directory_open(&work, cli_text("%s/%s", directory, names.v[i].p), &err) == 0)
+            temp_directory_close(&work);
     }
 }
 
@@ -140,7 +156,7 @@ int backup_find(const char *path, const char *data, const char **ret, struct err
     *ret = path;
     if (!is_directory(path))
         return access(path, R_OK) < 0 ? err_set(err, -errno, "%s: %s", path, strerror(errno)) : 0;
-    if (list_backups(path, series, &names, err) < 0)
+    if (list_series(path, series, BACKUP_SUFFIX, &names, err) < 0)
         return err->code;
     if (names.n == 0)
         return err_set(err, -ENOENT,
@@ -187,6 +203,8 @@ static int run_make(const struct cli_args *a)
     data = find_data(a);
     if (data == NULL)
         return 1;
+    if (is_directory(to))
+        remove_unfinished(to, series_of(data));
     path = is_directory(to) ? cli_text("%s/%s", to, new_name(series_of(data))) : to;
     if (backup_make(data, path, cli_on(a, "history"), &manifest, &err) < 0)
         return cli_fail("%s", err.text);

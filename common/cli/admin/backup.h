@@ -17,6 +17,7 @@
 #define BACKUP_MANIFEST "MANIFEST.json"
 #define BACKUP_STORE "tocsin.db"
 #define BACKUP_HISTORY "history.db"
+#define BACKUP_WORK_SUFFIX ".part" /* Of the directory in which a backup is assembled. */
 
 struct backup_manifest {
     char program[32]; /* "tocsin-edge" or "tocsin-global". */

@@ -151,7 +151,7 @@ static int put_in_place(const char *from, const char *path, struct err *err)
 int backup_make(const char *data, const char *path, bool with_history, struct backup_manifest *ret,
                 struct err *err)
 {
-    const char *work = cli_text("%s.part", path), *part = cli_text("%s/backup", work);
+    const char *work = cli_text("%s" BACKUP_WORK_SUFFIX, path), *part = cli_text("%s/backup", work);
     struct backup_writer m = {.data = data, .work = work, .with_history = with_history};
     struct temp_directory directory;
     int rc = temp_directory_open(&directory, work, err);

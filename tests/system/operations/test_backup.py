@@ -1,5 +1,6 @@
 """tocsinctl backup, backup verify and restore beside one edge: what they keep, refuse and leave alone. Hierarchies: test_restores.py."""
 
+import fcntl
 import json
 import os
 import shutil
@@ -96,6 +97,22 @@ def test_so_many_are_kept(folder: str) -> None:
     assert edge.end() == 0
     assert "backup of tocsin-edge on" in works("restore", "kept", "--data", "data", "--force", cwd=folder)
     refused("specify the backup file", "restore", "kept", "--data", "other", cwd=folder)
+
+
+def test_the_next_backup_removes_what_a_killed_one_left(folder: str) -> None:
+    assert Edge(folder).ready().end() == 0
+    kept = Path(folder, "kept")
+    kept.mkdir()
+    series = os.path.basename(works("backup", "kept", "--data", "data", cwd=folder).split(":")[0]).rpartition("_")[0]
+    killed, running, foreign = (kept / f"{name}T000000Z.tar.part" for name in (f"{series}_20200110", f"{series}_20200111", "other_20200110"))
+    for directory in killed, running, foreign:
+        directory.mkdir()
+        (directory / "backup").write_text("half")
+    lock = os.open(running, os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    works("backup", "kept", "--data", "data", cwd=folder)
+    os.close(lock)
+    assert {path.parent for path in kept.glob("*.part/backup")} == set(kept.glob("*.part")) == {running, foreign}
 
 
 def test_what_is_no_good_backup_is_refused(folder: str) -> None:
