@@ -35,6 +35,20 @@ quietly() {
     fi
 }
 
+# apt_get ARGUMENT…: Runs apt-get quietly as root. If another program has locked APT, it waits for up to 15 minutes.
+apt_get() {
+    local output tries=0
+    until output=$(as_root env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -qq "$@" 2>&1); do
+        if [[ $output != *"Could not get lock"* ]] || [ "$tries" -ge 900 ]; then
+            printf '%s\n' "$output" | tail -n 30 >&2
+            return 1
+        fi
+        [ "$tries" -gt 0 ] || echo "Waiting for another program that has locked APT"
+        tries=$((tries + 1))
+        sleep 1
+    done
+}
+
 # install_packages NAME…: Installs the packages that are missing.
 install_packages() {
     local missing
@@ -53,10 +67,9 @@ install_packages() {
     as_root true || return 1 # Let sudo ask for the password before the output is hidden.
     echo "Installing packages: $missing"
     # shellcheck disable=SC2086
-    if ! quietly as_root apt-get update -qq ||
-        ! quietly as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing; then
+    if ! apt_get update || ! apt_get install -y --no-install-recommends $missing; then
         echo "apt-get could not install: $missing" >&2
-        echo "check your APT sources and network connection, then try again (this script is tested on Debian 12 and 13)" >&2
+        echo "fix the error above, for example in your APT sources or network connection, and try again (this script is tested on Debian 12 and 13)" >&2
         return 1
     fi
 }
@@ -95,7 +108,7 @@ fetch_package_locked() {
     if [ "$name" = prometheus-alertmanager ] && ! is_debian_12; then # The compatibility tests describe its version 0.25.
         (cd "$new" && download_from_debian_12 "$name") || return 1
     elif ! (cd "$new" && apt-get download -qq ${TOCSIN_APT_INDEX:+-o "Dir::Cache::pkgcache=$TOCSIN_APT_INDEX"} "$name" >/dev/null 2>&1); then
-        quietly as_root apt-get update -qq || return 1
+        apt_get update || return 1
         (cd "$new" && quietly apt-get download -qq "$name") || {
             echo "apt-get could not download the package $name" >&2
             return 1
