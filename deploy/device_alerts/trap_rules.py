@@ -21,21 +21,36 @@ SETTINGS = {
     "same_as": (mibs.OID_PATTERN, "one numeric OID that starts with a dot"),
 }
 CONDITION = re.compile(rf"(resolve|ignore|error|warning|info)({mibs.OID_PATTERN})")
-# "normal(1)", "1, 4" and "1 # normal" are valid patterns, but match no number.
-MISWRITTEN_NUMBERS = re.compile(r"[\w-]+ ?\(\d+\)|[\d|]+[ ,](?:[\d ,|]+| *[#;].*)")
+# "normal(1)" and "1, 4" are valid patterns, but match no number.
+MISWRITTEN_NUMBERS = re.compile(r"[\w-]+ ?\(\d+\)|[\d|]+[ ,][\d ,|]+")
+DECORATED = re.compile(r"""(["']?)(.+?)\1(?:\s+[#;].*)?""")
+
+
+def without_decoration(pattern: str) -> str:
+    """Removes enclosing quotes and a trailing comment, unless they are part of the regular expression's syntax."""
+    found = DECORATED.fullmatch(pattern)
+    try:
+        return re.compile(found[2]).pattern if found else pattern
+    except (re.error, OverflowError, RecursionError):
+        return pattern
+
+
+def matches(pattern: str, value: str) -> bool:
+    """A value can itself contain quotes or a number sign, so the pattern also counts as it was written."""
+    return any(re.fullmatch(reading, value) for reading in (pattern, without_decoration(pattern)))
 
 
 def check_condition(where: str, variable: str, pattern: str) -> None:
     try:
-        compiled = re.compile(pattern)
+        re.compile(pattern)
     except (re.error, OverflowError, RecursionError) as error:
         raise Failure(f"{where} is not a valid regular expression: {error}") from error
-    if "\n" in pattern or compiled.fullmatch(""):
+    if "\n" in pattern or matches(pattern, ""):
         raise Failure(f"{where} must be one line that does not match an empty value; list the values, as in 1|4")
-    if MISWRITTEN_NUMBERS.fullmatch(pattern):
+    if MISWRITTEN_NUMBERS.fullmatch(without_decoration(pattern)):
         raise Failure(f"{where} matches no number; write only the numbers, as in 1|4")
     known = mibs.values_of(variable)
-    if known and not any(map(compiled.fullmatch, known)):
+    if known and not any(matches(pattern, value) for value in known):
         choices = ", ".join(f"{number} for {name}" for number, name in known.items())
         raise Failure(f"{where} matches none of the variable's values; use {choices}")
 
@@ -139,7 +154,7 @@ class TrapRules:
     def evaluate(self, trap: Trap) -> str:
         """Returns the result of the first matching condition, if any."""
         conditions = self.conditions(self.v2_form(trap.oid))
-        return next((result for result, variable, pattern in conditions if re.fullmatch(pattern, trap.value(variable))), "")
+        return next((result for result, variable, pattern in conditions if matches(pattern, trap.value(variable))), "")
 
     def resolved_traps(self, trap: Trap) -> list[str]:
         """Returns the OIDs of the traps whose alerts this trap resolves."""

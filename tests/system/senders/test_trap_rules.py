@@ -165,7 +165,7 @@ def test_a_storm_of_recoveries_adds_a_limited_number_of_events(load):
     ("resolve.1.4 = 1", "needs dedup_key"), ("resolve = .1.4 1", "test a variable with"), ("resolve.state = 1", "numeric OID"),
     ("ignore.1.4 = (", "not a valid regular expression"), ("ignore.1.4 = 1{99999999999}", "not a valid regular expression"),
     *((f"ignore.1.4 = {value}", "empty value") for value in ("", ".*", "1|", "1\n 2")),
-    *((f"ignore.1.4 = {value}", "only the numbers") for value in ("1 2", "1, 2", "1 | 2", "normal(1)", "1 # normal")),
+    *((f"ignore.1.4 = {value}", "only the numbers") for value in ("1 2", "1, 2", "1 | 2", "normal(1)", '"1, 2"', "1, 2 # normal")),
     (f"ignore{OSPF}.10.1.6 = full", "8 for full"), ("dedup_key = device .1.4*", r"OID\.\*"),
     ("dedup_key = device .1.4\nresolve.1.4 = 1", "has the state"), ("same_as = .1.5", "must name a section"),
     ("same_as = .1.9", "must name a section"), (f"same_as = {BGP}.0.2\ndedup_key = device", "remove its own"),
@@ -175,6 +175,14 @@ def test_a_storm_of_recoveries_adds_a_limited_number_of_events(load):
 def test_a_bad_rule_is_rejected(load, settings, error):
     with pytest.raises(Failure, match=error):
         load(f"[.1.9]\n{settings}")
+
+
+@pytest.mark.parametrize("pattern, variable", [
+    ('"1"', "i 1"), ("'1|4' ; recovered", "i 4"), ("1 # normal", "i 1"), ("normal # ok", "s normal"), ('"normal" # ok', "s normal"),
+    ("a[ #]b", "s a#b"), ('"on"', 's "on"')])
+def test_quotes_and_a_comment_are_not_part_of_a_pattern(load, pattern, variable):
+    config = load(f"[.1.9]\ndedup_key = device\nresolve.1.4 = {pattern}")
+    assert [event(config, f".1.9 .1.4 {value}").action for value in (variable, "i 2")] == ["resolve", "trigger"]
 
 
 def damage(rng, text, pieces):
