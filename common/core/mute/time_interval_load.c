@@ -426,6 +426,21 @@ static void report_unknown_location(struct config_loader *l, const struct interv
     config_error(l, v->line, "unknown time zone " STR_FMT, SHOWN(v->location));
 }
 
+/* The tz database has these names, but they never change to daylight saving time. */
+static void note_fixed_offset(struct config_loader *l, const struct interval *v)
+{
+    static const char *const cities[][2] = {
+        {"EST", "America/New_York"}, {"MST", "America/Denver"}, {"GMT", "Europe/London"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(cities); i++) {
+        if (str_eq_c(v->location, cities[i][0]))
+            config_note(l, v->line,
+                        "the time zone %s has no daylight saving time; for local time, name a city "
+                        "such as %s",
+                        cities[i][0], cities[i][1]);
+    }
+}
+
 void intervals_check_locations(struct config_loader *l, const struct named_intervals *intervals,
                                bool (*known)(struct str location, void *arg), void *arg)
 {
@@ -440,6 +455,8 @@ void intervals_check_locations(struct config_loader *l, const struct named_inter
                 config_error(l, v->line, "time: invalid location name");
             else if (!known(s, arg))
                 report_unknown_location(l, v, known, arg);
+            else
+                note_fixed_offset(l, v);
         }
     }
 }
