@@ -39,6 +39,8 @@
 #include "edge/core/standby/api/steps_api.h"
 #include "edge/core/standby/api/text_replies.h"
 #include "edge/core/standby/drill/drill.h"
+#include "edge/core/standby/reconcile.h"
+#include "edge/core/standby/standby.h"
 #include "edge/core/uplink/status.h"
 
 #include <stdlib.h>
@@ -231,7 +233,7 @@ static void handle_posted(struct edge *e, const struct engine_request *r,
 }
 
 /* M1: ends the alert's previous firing if the post shows that it has resolved. */
-static void end_previous_firing(struct edge *e, const struct engine_request *r,
+static bool end_previous_firing(struct edge *e, const struct engine_request *r,
                                 const struct alert_input *in, struct now now, struct out *out)
 {
     struct alert *a = alerts_find(edge_alerts(e), in->fp);
@@ -240,6 +242,19 @@ static void end_previous_firing(struct edge *e, const struct engine_request *r,
 
     if (change != ALERT_IGNORED)
         edge_paging_changed(e, a, change, now, out);
+    return change != ALERT_IGNORED;
+}
+
+/* Standby finds a gap only while it lasts, so it reviews these resolves before the alerts fire. */
+static void end_previous_firings(struct edge *e, const struct engine_request *r,
+                                 const struct api_post *post, struct now now, struct out *out)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < post->n; i++)
+        any |= end_previous_firing(e, r, &post->v[i], now, out);
+    if (any)
+        standby_update(e, edge_standby(e), now, out);
 }
 
 /* Applies the posted alerts. Returns the transaction that the response must wait for, or 0 if there
@@ -252,13 +267,15 @@ static uint64_t apply_post(struct edge *e, const struct engine_request *r,
     struct str from = r->from;
     uint64_t wait = 0;
 
+    if (edge_is_federated(e) && standby_is_on(edge_standby(e)))
+        end_previous_firings(e, r, post, now, out);
     for (size_t i = 0; i < post->n; i++) {
         enum alert_change change;
         struct alert *a;
 
         if (!admit_alertname(e, from, &post->v[i], out))
             continue;
-        end_previous_firing(e, r, &post->v[i], now, out);
+        (void)end_previous_firing(e, r, &post->v[i], now, out);
         if (alerts_put(edge_alerts(e), &post->v[i], now, &a, &change) < 0) {
             OUT_LOG(out, LOG_ERROR, "alerts",
                     "dropped an alert because a different alert has the same fingerprint",
