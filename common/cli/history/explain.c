@@ -7,6 +7,7 @@
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/model/site_label.h"
 #include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
@@ -50,8 +51,9 @@ static void print_state(const struct firing *f)
 
 /* Prints the fallback when there is no explanation, either because the relevant nodes did not
  * respond or because the alert never reached the global tier. */
-static void print_unknown(const struct explain_context *s)
+static void print_unknown(const struct explain_context *s, const struct firing *f)
 {
+    struct str own_site = labels_get(f->labels, STR(SITE_LABEL));
     bool global = false;
 
     VEC_EACH (&s->history_sources->all, const struct history_source, w)
@@ -59,6 +61,12 @@ static void print_unknown(const struct explain_context *s)
     if (s->user == NULL)
         printf(
             "  Cannot determine who was notified because no edge in the alert's site responded.\n");
+    else if (global && own_site.n > 0 && firing_last(f, "forwarded") != NULL)
+        table_print_line(stdout,
+                         "  Cannot determine whether %s was paged, because the global tier has no "
+                         "alert with these labels. If " STR_FMT " is not the edge's site, search "
+                         "for exported_site=" STR_FMT " instead.",
+                         s->user, STR_ARG(own_site), STR_ARG(own_site));
     else if (global)
         table_print_line(
             stdout,
@@ -82,7 +90,7 @@ static void print_reasons(const struct explain_context *s, const struct firing *
     bool notice = s->user == NULL && explain_notified(s, f, &notified, &notified_hint);
 
     if (!page && !notice)
-        print_unknown(s);
+        print_unknown(s, f);
     if (page)
         table_print_clean("  ", buf_str(&paged));
     if (notice)

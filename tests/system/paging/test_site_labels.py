@@ -25,6 +25,10 @@ def text_about(c, name):
     return wait_for(f"the text about {name}", PATIENCE_S, lambda: [s["text"] for s in c.phones.twilio.said() if name in s["text"]])[0]
 
 
+def explain(c, matcher):
+    return " ".join(c.tocsinctl("explain", matcher, "--user", "ann", "--alertmanager.url", c.edge_url(SITE, "e1")).stdout.split())
+
+
 def silenced_at_edge(c):
     return {alert["labels"].get("site") for alert in phones.ask(c.edge_url(SITE, "e1") + "/api/v2/alerts?active=false")[1]}
 
@@ -37,6 +41,8 @@ def test_pages_and_status_name_the_places(c):
     text = text_about(c, "UplinkDown")
     assert "oslo" in text and "bergen" in text
     assert "keeps that value as exported_site" in " ".join(c.tocsinctl("status", check=False).stdout.split())
+    for matcher, answer in ("exported_site=oslo", "ann/sms was paged"), ("site=oslo", "search for exported_site=oslo instead"):
+        wait_for(answer, PATIENCE_S, lambda m=matcher, a=answer: a in explain(c, m))
 
 
 def test_a_global_silence_for_one_place_spares_the_other_also_on_standby(c):
