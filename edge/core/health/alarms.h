@@ -83,7 +83,7 @@ void edge_alarm_events_rejected(struct edge *e, struct str sender, struct str su
     "can mute the standby and the local receivers of the others, and a silence at an edge also " \
     "stops their pages."
 #define OTHER_SITES_ACTION \
-    "Give each site its own cluster, by listing only its own edges in --cluster.peer and " \
-    "restarting them together."
+    "Give each site its own cluster, by setting --cluster.label to the site's name and listing " \
+    "only its own edges in --cluster.peer."
 
 void edge_alarm_other_sites(struct edge *e, bool firing, struct now now, struct out *out);
