@@ -47,6 +47,16 @@ bool secrets_collect(struct redactor *r, const struct integration *in, const voi
     return c.secret_url;
 }
 
+/* People who may not see a user's contacts can read errors. Providers often drop the plus sign. */
+static void add_contacts(struct redactor *r, const struct user *user)
+{
+    LABELS_EACH (&user->contacts, contact) {
+        redactor_add(r, contact->value);
+        if (str_starts(contact->value, STR("+")))
+            redactor_add(r, str_sub(contact->value, 1, contact->value.n));
+    }
+}
+
 struct str secrets_redact(const struct integration *in, const struct integration_call *c,
                           struct str text)
 {
@@ -58,6 +68,8 @@ struct str secrets_redact(const struct integration *in, const struct integration
     (void)secrets_collect(&r, in, c->config, c->env->files, true);
     if (c->env->memory != NULL) /* The cache may hold an access token issued by the service. */
         redactor_add(&r, str_from(c->env->memory->text));
+    if (c->notice != NULL && c->notice->user != NULL)
+        add_contacts(&r, c->notice->user);
     text = redactor_apply(&r, str_sub(text, 0, SECRETS_TEXT_BYTES_MAX), c->arena);
     arena_free(r.arena);
     return text;

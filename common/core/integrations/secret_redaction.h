@@ -13,8 +13,8 @@
 bool secrets_collect(struct redactor *r, const struct integration *in, const void *config,
                      const struct secret_files *files, bool parts);
 
-/* Redacts an error message that may quote the service's response. Such messages reach the log,
- * alarms, the history, incident timelines and other nodes. The result is allocated in the call's
- * arena. */
+/* Removes the secrets and the recipient's contacts from an error message that may quote the
+ * service's response. Such messages reach the log, alarms, the history, incident timelines and
+ * other nodes. The result is allocated in the call's arena. */
 struct str secrets_redact(const struct integration *in, const struct integration_call *c,
                           struct str text);

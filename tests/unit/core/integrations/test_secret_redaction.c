@@ -71,11 +71,30 @@ static void the_rest_of_the_response_stays_readable(void **state UNUSED)
     assert_responses(&s, rows, ARRAY_SIZE(rows));
 }
 
+static void an_error_does_not_quote_the_recipients_contacts(void **state UNUSED)
+{
+    static const struct label contacts[] = {{STR_INIT("email"), STR_INIT("ann@example.org")},
+                                            {STR_INIT("phone"), STR_INIT("+491715550101")}};
+    const struct user ann = {.name = STR_INIT("ann"), .contacts = {contacts, ARRAY_SIZE(contacts)}};
+    struct integration_case *c = case_new("webhook", "{url: 'http://x'}", NULL);
+    struct notice notice = *case_notice(c, CASE_FIRING);
+
+    notice.user = &ann;
+    assert_int_equal(case_build(c, &notice), 0);
+    assert_str_eq(
+        case_answer(c, 400, "text/plain",
+                    "ann: +491715550101, 491715550101, %2B491715550101, ann%40example.org")
+            .error,
+        "unexpected status code 400: ann: <secret>, <secret>, <secret>, <secret>");
+    case_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_integration_quotes_its_secret),
         cmocka_unit_test(the_rest_of_the_response_stays_readable),
+        cmocka_unit_test(an_error_does_not_quote_the_recipients_contacts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
