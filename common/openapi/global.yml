@@ -1072,6 +1072,7 @@ paths:
                         starts_at: *time
                         ends_at: *time
                         every: {type: string, description: The interval of a recurring silence.}
+                        time_zone: {type: string, description: The time zone in which a recurring silence repeats.}
                         alerts:
                           type: integer
                           description: >-

@@ -12,6 +12,7 @@
 #include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 /* Returns the server's error message. The Alertmanager-compatible endpoints respond with a bare
  * JSON string. */
@@ -65,6 +66,39 @@ static void put_repeat(struct json_writer *w, const struct cli_args *a)
     json_close_object(w);
 }
 
+/* Returns the name of this machine's time zone, or an example if it has no name. */
+static const char *local_zone_name(void)
+{
+    char link[256] = "";
+    const char *name = getenv("TZ"), *in_path;
+
+    if (name == NULL)
+        name = readlink("/etc/localtime", link, sizeof(link) - 1) > 0 ? link : "";
+    in_path = strstr(name, "zoneinfo/");
+    name = in_path != NULL ? in_path + strlen("zoneinfo/") : name + (name[0] == ':');
+    return name[0] != '\0' && zoneinfo_known(str_from(name), cli_zones()) ? cli_text("%s", name)
+                                                                          : "REGION/CITY";
+}
+
+static void warn_of_repeats_in_utc(const struct cli_args *a)
+{
+    int64_t now_ms = clock_wall_ms(), every_ms = 0;
+    bool has_clock_change = false;
+
+    if (cli_get(a, "time-zone") != NULL ||
+        duration_parse(str_from(cli_get(a, "every")), &every_ms, NULL) < 0 ||
+        every_ms % MS_PER_DAY != 0)
+        return;
+    for (int day = 0; day < 366; day += 14)
+        has_clock_change |=
+            zoneinfo_offset_s(STR("Local"), now_ms + day * MS_PER_DAY, cli_zones()) !=
+            zoneinfo_offset_s(STR("Local"), now_ms, cli_zones());
+    if (has_clock_change)
+        cli_warn("the window repeats in UTC, so its local time changes with daylight saving time; "
+                 "to keep the local time, add --time-zone %s",
+                 local_zone_name());
+}
+
 static int make_body(const struct cli_args *a, struct arena *arena, struct buf *b, struct err *err)
 {
     struct go_time start = go_time_from_ms(clock_wall_ms()), end = start;
@@ -76,6 +110,7 @@ static int make_body(const struct cli_args *a, struct arena *arena, struct buf *
         args_matchers(a->args, a->args_n, MATCHER_FALLBACK, arena, &m, err) < 0)
         return -EINVAL;
     silences_warn(&m);
+    warn_of_repeats_in_utc(a);
     json_open_object(&w);
     JSON_PUT(&w, KV("comment", comment != NULL ? comment : "planned maintenance"),
              KV("createdBy", ""), KV("startsAt", args_time_text(arena, start)),
@@ -161,6 +196,7 @@ static void print_list(struct json_object *list)
         {"STARTS", {"starts_at"}},
         {"ENDS", {"ends_at"}},
         {"REPEATS EVERY", {"every"}},
+        {"IN ZONE", {"time_zone"}},
         {"ALERTS", {"alerts"}},
         {"CREATED BY", {"created_by"}},
         {"MATCHERS", {"matchers"}},
@@ -250,7 +286,7 @@ static const struct cli_command commands[] = {
                 "the affected alerts to standard error.\n\n" CLI_HELP_MATCHERS "\n\n" CLI_HELP_TIMES
                 "\n\n"
                 "Use --time-zone to choose a different time zone. A recurring window keeps\n"
-                "its time of day in that zone when daylight saving time starts or ends.\n"
+                "its start and end in that zone when daylight saving time starts or ends.\n"
                 "Without --time-zone, a recurring window keeps its time of day in UTC.\n\n"
                 "Examples:\n"
                 "  tocsinctl maintenance add site=ams1 -d 2h -c \"installing new racks\"\n"

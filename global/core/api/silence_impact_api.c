@@ -51,8 +51,12 @@ static void add_silence(struct json_writer *w, const struct global *g, const str
     JSON_PUT(w, KV("id", s->id), KV("state", state_of(s, node_now(g))), KV("matchers", buf_str(&b)),
              KV("created_by", s->created_by), KV("comment", s->comment),
              KV_TIME("starts_at", s->starts_wall_ms), KV_TIME("ends_at", s->ends_wall_ms));
-    if (silence_repeats(s))
-        json_put_str(w, "every", labels_get(s->annotations, STR(REPEAT_EVERY)));
+    if (silence_repeats(s)) {
+        struct str zone = labels_get(s->annotations, STR(REPEAT_ZONE));
+
+        JSON_PUT(w, KV("every", labels_get(s->annotations, STR(REPEAT_EVERY))),
+                 KV("time_zone", zone.n > 0 ? zone : STR("UTC")));
+    }
     if (count)
         json_put_u64(w, "alerts", global_silences_count(g, s, NULL));
     json_put_bool(w, "at_edges", global_silence_applies_at_edges(g, s));

@@ -47,6 +47,52 @@ static void shift_local_start(struct silence *next, const struct silence *s, int
     next->annotations = labels_with(a, s->annotations, STR(REPEAT_LATE), buf_take(&late, a));
 }
 
+/* Returns when an occurrence ends that starts like `s`, and lasts for `length_ms` on local clocks.
+ * If a clock change has delayed the start, it lasts for all of that time. */
+static int64_t end_after(const struct silence *s, int64_t length_ms, struct str zone,
+                         struct interval_zones zones)
+{
+    int64_t local_ms = local_start_ms(s, zone, zones);
+
+    if (local_ms != s->starts_wall_ms + interval_offset_ms(zone, s->starts_wall_ms, zones))
+        return s->starts_wall_ms + length_ms;
+    return zone_instant_of_local(zone, local_ms + length_ms, zones);
+}
+
+static int64_t shown_length_ms(const struct silence *s, struct str zone,
+                               struct interval_zones zones)
+{
+    return s->ends_wall_ms + interval_offset_ms(zone, s->ends_wall_ms, zones) -
+           (s->starts_wall_ms + interval_offset_ms(zone, s->starts_wall_ms, zones));
+}
+
+/* Returns how long the silence was meant to last on local clocks. */
+static int64_t local_length_ms(const struct silence *s, struct str zone,
+                               struct interval_zones zones)
+{
+    int64_t ms = 0;
+
+    if (duration_parse(labels_get(s->annotations, STR(REPEAT_LENGTH)), &ms, NULL) == 0 &&
+        end_after(s, ms, zone, zones) == s->ends_wall_ms)
+        return ms; /* Otherwise, it was not cut short, or a user has since changed the times. */
+    ms = shown_length_ms(s, zone, zones);
+    return ms > 0 ? ms : s->ends_wall_ms - s->starts_wall_ms; /* It is within the repeated hour. */
+}
+
+/* Gives `next` the local end time of `s`. Records the length in `repeat_length` if a clock change
+ * skips that time. */
+static void set_local_end(struct silence *next, const struct silence *s, struct str zone,
+                          struct interval_zones zones, struct arena *a)
+{
+    int64_t length_ms = local_length_ms(s, zone, zones);
+    struct buf length = BUF_EMPTY;
+
+    next->ends_wall_ms = end_after(next, length_ms, zone, zones);
+    if (shown_length_ms(next, zone, zones) != length_ms)
+        duration_add(&length, length_ms);
+    next->annotations = labels_with(a, next->annotations, STR(REPEAT_LENGTH), buf_take(&length, a));
+}
+
 int silence_repeat_check(const struct silence *s, const struct template_zones *z, struct err *err)
 {
     struct str every = labels_get(s->annotations, STR(REPEAT_EVERY));
@@ -81,9 +127,11 @@ struct silence silence_repeat_next(const struct silence *s, const struct templat
      * be in the past. */
     do {
         next.starts_wall_ms = s->starts_wall_ms + ++times * every;
-        if (every % MS_PER_DAY == 0)
-            shift_local_start(&next, s, times * every, zone, zones_of_templates(z), a);
         next.ends_wall_ms = next.starts_wall_ms + length;
+        if (every % MS_PER_DAY == 0) {
+            shift_local_start(&next, s, times * every, zone, zones_of_templates(z), a);
+            set_local_end(&next, s, zone, zones_of_templates(z), a);
+        }
     } while (next.ends_wall_ms <= now.wall_ms);
     next.expires_wall_ms = WALL_ABSENT;
     next.updated_wall_us += times;

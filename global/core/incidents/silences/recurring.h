@@ -2,10 +2,12 @@
  * The recurrence is stored in annotations, so any Alertmanager API client can set it.
  *
  *   repeat_every: 1w            The interval.
- *   repeat_zone: Europe/Berlin  Keeps the local start time across daylight saving changes, if the
- *                               interval is a whole number of days. The default is UTC.
+ *   repeat_zone: Europe/Berlin  Keeps the local start and end across daylight saving changes, if
+ *                               the interval is a whole number of days. The default is UTC.
  *   repeat_late: 30m            Set by this module if a clock change skips the start time. The
  *                               silence then starts at the change, and this records the delay.
+ *   repeat_length: 1h           Set by this module if a clock change skips the end time. The
+ *                               silence then ends at the change, and this records its length.
  *
  * The functions depend only on their arguments. */
 #pragma once
@@ -16,6 +18,7 @@
 #define REPEAT_EVERY "repeat_every"
 #define REPEAT_ZONE "repeat_zone"
 #define REPEAT_LATE "repeat_late"
+#define REPEAT_LENGTH "repeat_length"
 #define REPEAT_MS_MIN MS_PER_H
 #define REPEAT_MS_MAX (366 * MS_PER_DAY)
 

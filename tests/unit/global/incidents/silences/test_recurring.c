@@ -92,7 +92,8 @@ static void an_occurrence_survives_a_skipped_or_repeated_hour(void **state)
         for (size_t i = 1; i < ARRAY_SIZE(starts[k]); i++) {
             s = silence_repeat_next(&s, &zones, (struct now){.wall_ms = s.ends_wall_ms}, a);
             assert_str_eq(time_rfc3339_ms(a, s.starts_wall_ms), starts[k][i]);
-            assert_int_equal(s.ends_wall_ms - s.starts_wall_ms, MS_PER_H);
+            assert_int_equal(s.ends_wall_ms - s.starts_wall_ms,
+                             (k == 1 && i == 1 ? 2 : 1) * MS_PER_H); /* That hour repeats. */
         }
         arena_free(a);
     }
@@ -142,6 +143,37 @@ static void an_invalid_recurrence_is_rejected(void **state)
     }
 }
 
+static void the_end_keeps_its_local_time(void **state UNUSED)
+{
+    static const struct {
+        const char *every, *starts, *ends[3];
+    } cases[] = {
+        /* From Friday 18:00 to Monday 06:00. */
+        {"1w",
+         "2026-03-20T17:00:00Z",
+         {"2026-03-23T05:00:00.000Z", "2026-03-30T04:00:00.000Z", "2026-04-06T04:00:00.000Z"}},
+        {"1w",
+         "2026-10-16T16:00:00Z",
+         {"2026-10-19T04:00:00.000Z", "2026-10-26T05:00:00.000Z", "2026-11-02T05:00:00.000Z"}},
+        /* From 01:30 to 02:30, which the clocks skip. */
+        {"1d",
+         "2026-03-28T00:30:00Z",
+         {"2026-03-28T01:30:00.000Z", "2026-03-29T01:00:00.000Z", "2026-03-30T00:30:00.000Z"}},
+    };
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    for (size_t k = 0; k < ARRAY_SIZE(cases); k++) {
+        struct label v[2];
+        struct silence s =
+            make_silence(cases[k].starts, cases[k].ends[0], cases[k].every, "Europe/Berlin", v);
+
+        for (size_t i = 1; i < ARRAY_SIZE(cases[k].ends); i++) {
+            s = silence_repeat_next(&s, &zones, (struct now){.wall_ms = s.ends_wall_ms}, a);
+            assert_str_eq(time_rfc3339_ms(a, s.ends_wall_ms), cases[k].ends[i]);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +181,7 @@ int main(void)
         cmocka_unit_test(an_occurrence_survives_a_skipped_or_repeated_hour),
         cmocka_unit_test(an_edited_start_time_discards_the_dst_delay),
         cmocka_unit_test(an_invalid_recurrence_is_rejected),
+        cmocka_unit_test(the_end_keeps_its_local_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
