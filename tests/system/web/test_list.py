@@ -317,7 +317,7 @@ def test_a_storm_is_selected_across_pages_and_acknowledged_by_group(world: Insta
     # While the dialog is open, one incident opens, one gets a new alert, and one is acknowledged by another user.
     storm("Storm", 71)
     storm("Storm", 1, instance="db2.example")
-    assert world.call("g1", "POST", f"/api/v1/incidents/{world.one('gale+s02')['id']}/ack", password("carol"), {}).status == 200
+    assert world.call("g1", "POST", f"/api/v1/incidents/{world.one('gale+s02')['id']}/ack", password(USER), {}).status == 200
     grown = f"/api/v1/incidents/{world.one('gale+s01')['id']}"
     wait_for("the changes", PATIENCE_S, lambda: len(triggered()) == 71 and "db2.example" in str(world.ask("g1", grown)[1]["members"]))
     phone.press("#dialog-submit")
