@@ -8,6 +8,7 @@
 #include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
+#include <time.h>
 #include <unistd.h>
 
 #define API "/api/v1/overrides"
@@ -97,6 +98,21 @@ static int add_time(const struct cli_args *a, const char *flag, struct go_time *
     return 0;
 }
 
+/* A date means the start of that day, but people often name their last day off. */
+static void warn_of_last_day(const char *until)
+{
+    struct tm day = {0};
+    const char *rest = until != NULL ? strptime(until, "%Y-%m-%d", &day) : NULL;
+    char next[16];
+
+    if (rest == NULL || rest[0] != '\0')
+        return;
+    day.tm_mday++;
+    (void)timegm(&day);
+    (void)strftime(next, sizeof(next), "%Y-%m-%d", &day);
+    cli_warn("the absence ends when %s begins; to include that day, use --until %s", until, next);
+}
+
 static int add_period(const struct cli_args *a, struct buf *path, struct err *err)
 {
     struct go_time t = go_time_from_ms(clock_wall_ms());
@@ -109,6 +125,7 @@ static int add_period(const struct cli_args *a, struct buf *path, struct err *er
     if (add_time(a, "from", &t, path, err) < 0)
         return err->code;
     t = go_time_from_ms(time_wall_ms(t) + ms);
+    warn_of_last_day(cli_get(a, "until"));
     return add_time(a, "until", &t, path, err);
 }
 

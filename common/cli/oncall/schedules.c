@@ -547,9 +547,10 @@ static const struct cli_command commands[] = {
         .args = "SCHEDULE USER USER",
         .summary = "Swap two users' shifts temporarily",
         .text = "Each user takes the other's shifts during the period. Set the end of the\n"
-                "period with --until or --for.\n\n" WARNING_HELP TIME_HELP "\n\n"
+                "period with --until or --for. A date without a time means midnight, so give\n"
+                "the time of the handoff to swap whole shifts.\n\n" WARNING_HELP TIME_HELP "\n\n"
                 "Example:\n"
-                "  tocsinctl schedule swap storage ann bob --from 2026-12-21 --for 14d",
+                "  tocsinctl schedule swap storage ann bob --from \"2026-12-21 09:00\" --for 14d",
         .sets = {CLI_SET(swap_options), CLI_SET(cli_http_options)},
         .run = run_swap,
     },

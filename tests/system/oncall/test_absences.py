@@ -194,6 +194,23 @@ def test_a_week_that_misses_the_handoff_because_the_clocks_change_gets_a_warning
         assert "clocks" not in ctl(world, *override, f"--until={end}").stderr
 
 
+def test_a_swap_by_dates_gets_the_flags_for_whole_shifts(world):
+    monday = FIRST_DAY + timedelta(days=-FIRST_DAY.weekday() % 7)
+    swap = ["schedule", "swap", "berlin", "lee", "sam"]
+    warning = ctl(world, *swap, f"--from={monday}", f"--until={monday + timedelta(days=14)}").stderr
+    flags = re.search(r"--from \S+ --until \S+", warning)[0].split()
+    assert [flag[:16] for flag in flags[1::2]] == [f"{monday + timedelta(days=days)}T09:00" for days in (0, 14)]
+    ctl(world, "schedule", "cancel", api(world, "schedules/berlin")["overrides"][0]["id"])
+    assert "whole shifts" not in ctl(world, *swap, *flags).stderr
+
+
+def test_an_absence_until_a_date_says_how_to_include_that_day(world):
+    def warnings(until):
+        return ctl(world, "schedule", "away", "alice", f"--from={day(0)}", f"--until={until}", status=(1,)).stderr
+    assert f"ends when {day(4)} begins; to include that day, use --until {day(5)}" in warnings(day(4))
+    assert "include that day" not in warnings(f"{day(4)} 18:00")
+
+
 def test_a_leaver_is_removed_without_moving_a_shift(world):
     layer = world.config["schedules"][0]["layers"][0]
     layer["leaves"] = {"carol": day(-30)}

@@ -270,9 +270,48 @@ static void check_clock_change(struct draft *d, const struct schedule_view *v,
                          STR_ARG(zone_rfc3339(d->arena, zone, handoff_ms, v->zones))));
 }
 
+/* A date without a time means midnight. If that is in the last day of a shift of one of the swap's
+ * users, returns the end of that shift. Otherwise, returns `wall_ms`. */
+static int64_t handoff_after_midnight(struct draft *d, const struct override *o, int64_t wall_ms)
+{
+    const struct schedule_view *v = &schedule_of(d, o)->before;
+    const struct person *users[] = {user_named(d, o->user), user_named(d, o->instead_of)};
+    struct people_set earlier = schedule_view_at(v, wall_ms - 1).people;
+
+    if ((wall_ms + interval_offset_ms(v->schedule->time_zone, wall_ms, v->zones)) % MS_PER_DAY != 0)
+        return wall_ms;
+    for (size_t i = 0; i < ARRAY_SIZE(users); i++) {
+        struct shift_search search = {wall_ms, wall_ms + MS_PER_DAY, d->lookups};
+
+        if (users[i] != NULL && people_set_has(&earlier, users[i]) &&
+            user_shift_seek(v, users[i], false, &search))
+            return search.at_wall_ms;
+    }
+    return wall_ms;
+}
+
+static void check_whole_shifts(struct draft *d, const struct override *o)
+{
+    const struct schedule_view *v = &schedule_of(d, o)->before;
+    struct str zone = v->schedule->time_zone;
+    int64_t from_ms = handoff_after_midnight(d, o, o->starts_wall_ms);
+    int64_t until_ms = handoff_after_midnight(d, o, o->ends_wall_ms);
+
+    if (from_ms != o->starts_wall_ms || until_ms != o->ends_wall_ms)
+        draft_warn(d,
+                   arena_fmt(d->arena,
+                             "the swap starts or ends at midnight, so it splits the last night "
+                             "off a shift in schedule %s; to swap whole shifts, use --from " STR_FMT
+                             " --until " STR_FMT,
+                             o->schedule, STR_ARG(zone_rfc3339(d->arena, zone, from_ms, v->zones)),
+                             STR_ARG(zone_rfc3339(d->arena, zone, until_ms, v->zones))));
+}
+
 void draft_check_override(struct draft *d, const struct override *o)
 {
     draft_warn(d, first_problem(d, o));
+    if (o->swap)
+        check_whole_shifts(d, o);
     if (o->away_until_wall_ms == 0)
         check_clock_change(d, &schedule_of(d, o)->before,
                            o->swap ? NULL : user_named(d, o->instead_of), o->starts_wall_ms,
