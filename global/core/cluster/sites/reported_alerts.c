@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
 #include "common/core/escalation/stale_state.h"
+#include "common/core/mute/global_silence_copy.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/node/rows.h"
@@ -150,6 +151,7 @@ static void set_state(struct report *report, const struct report_state *s)
     report->edge_suppressed = s->suppressed.n > 0;
     report->silenced_by_copy = false;
     report_copy_state(report, s);
+    report->follows_copy = report_cites_copy(report);
 }
 
 /* ---- deciding which reports hold an incident open ---- */
@@ -227,6 +229,13 @@ bool row_end_is_conclusive(const struct report_state *row)
 bool report_stale(const struct report *report)
 {
     return report->s.firing && !stream_live(report->stream);
+}
+
+bool report_cites_copy(const struct report *report)
+{
+    struct str cause = report->s.suppressed, prefix = STR("silence:");
+
+    return str_starts(cause, prefix) && silence_is_copy_id(str_sub(cause, prefix.n, cause.n));
 }
 
 struct str report_site(const struct report *report)

@@ -103,6 +103,7 @@ struct report {
     /* Another edge has resolved the alert for any reason, and this edge has sent nothing since. */
     bool doubted;
     bool edge_suppressed; /* A suppression at the site applies. See stale_reports.h. */
+    bool follows_copy;    /* That suppression is an edge's copy of a global silence. */
     bool holds_open;      /* The report is firing, and is not released. */
     bool was_audible;     /* The alert was firing and not suppressed at its last change. */
     /* Value of the node's change counter at the report's last change. Orders changes without
@@ -257,6 +258,9 @@ static inline struct str report_edge_cause(const struct report *report)
 {
     return report_suppressed(report) ? report->s.suppressed : STR_EMPTY;
 }
+
+/* Returns whether the report's own edge names its copy of a global silence as the suppression. */
+bool report_cites_copy(const struct report *report);
 
 static inline void report_set_silenced(struct report *report, bool silenced)
 {

@@ -156,7 +156,7 @@ static void review(struct global *g, struct report *report, struct out *out)
     int64_t until_ms =
         max_i64(suppressed_until_mono(g, report),
                 stream_connected(report->stream) ? 0 : report->peer_silence_ends_mono_ms);
-    bool holds, was_suppressed = report->edge_suppressed;
+    bool holds, was_suppressed = report->edge_suppressed, followed_copy = report->follows_copy;
 
     if (stream_connected(report->stream))
         report->peer_silence_ends_mono_ms = 0;
@@ -170,6 +170,7 @@ static void review(struct global *g, struct report *report, struct out *out)
     }
     holds = holds_open(g, report, out_arena(out));
     report->edge_suppressed = until_ms > node_now(g).mono_ms;
+    report->follows_copy = report_cites_copy(newest_report(report));
     if (holds && report->edge_suppressed)
         stream_review_by(g, report->stream, until_ms);
     if (holds != report->holds_open) {
@@ -181,6 +182,10 @@ static void review(struct global *g, struct report *report, struct out *out)
         reports_note_change(g);
         node_events(g)->on_report(g, report,
                                   was_suppressed ? REPORT_UNSUPPRESSED : REPORT_SUPPRESSED, out);
+    } else if (holds && was_suppressed && followed_copy != report->follows_copy) {
+        reports_note_change(g);
+        node_events(g)->on_report(g, report,
+                                  followed_copy ? REPORT_SUPPRESSED : REPORT_UNSUPPRESSED, out);
     }
 }
 

@@ -4,7 +4,6 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/model/tombstone.h"
-#include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
@@ -288,15 +287,12 @@ bool global_silences_mute(const struct global *g, struct labels l, enum alert_or
 bool global_silences_apply(const struct global *g, struct report *report)
 {
     const struct team *assigned = node_events(g)->assigned_team(g, report->incident);
-    struct str cause = report->s.suppressed, prefix = STR("silence:");
     bool silenced = report->silenced, ignored = report->ignores_copy;
-    bool is_copy =
-        str_starts(cause, prefix) && silence_is_copy_id(str_sub(cause, prefix.n, cause.n));
 
     report_set_silenced(report,
                         global_silences_mute(g, report->s.labels, ALERT_FROM_EDGE, assigned));
-    report->silenced_by_copy &= is_copy;
-    report->ignores_copy = is_copy && (assigned != NULL || !report->silenced);
+    report->silenced_by_copy &= report_cites_copy(report);
+    report->ignores_copy = report->follows_copy && (assigned != NULL || !report->silenced);
     return silenced != report->silenced || ignored != report->ignores_copy;
 }
 
