@@ -15,7 +15,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-DIRECTORIES = ["global/core/incidents/paging", "global/core/incidents/lifecycle", "global/core/incidents/record", "global/core/incidents/standby", "edge/core/standby"]
+DIRECTORIES = ["global/core/incidents/paging", "global/core/incidents/lifecycle", "global/core/incidents/record",
+               "global/core/incidents/standby", "edge/core/standby"]
 REPLACEMENTS = {" && ": " || ", " || ": " && ", " == ": " != ", " != ": " == ", " < ": " >= ", " >= ": " < ", " > ": " <= ", " <= ": " > ",
                 "min_i64": "max_i64", "max_i64": "min_i64", "true": "false", "false": "true"}
 # Comments, literals, preprocessor lines and assertions are not mutated.

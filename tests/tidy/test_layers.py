@@ -10,7 +10,8 @@ GOOD = {
     "global/core/cluster/sites/site_liveness.h": "int sites_count(void);\n",
     "global/core/cluster/sites/site_liveness.c": "int sites_count(void) { return 1; }\n",
     "global/core/incidents/paging/pages.h": "int pages_count(void);\n",
-    "global/core/incidents/paging/pages.c": '#include "global/core/cluster/sites/site_liveness.h"\nint pages_count(void) { return sites_count(); }\n',
+    "global/core/incidents/paging/pages.c":
+        '#include "global/core/cluster/sites/site_liveness.h"\nint pages_count(void) { return sites_count(); }\n',
     "common/io/sys/loop.h": "",
 }
 
@@ -35,9 +36,11 @@ def test_dependencies_in_the_right_direction_pass(tmp_path):
 
 
 @pytest.mark.parametrize("added, message", [
-    ({"global/core/cluster/sites/x.h": '#include "global/core/incidents/paging/pages.h"\n'}, "x.h: must not include global/core/incidents/paging/pages.h"),
+    ({"global/core/cluster/sites/x.h": '#include "global/core/incidents/paging/pages.h"\n'},
+     "x.h: must not include global/core/incidents/paging/pages.h"),
     ({"global/core/cluster/sites/x.h": '#include "common/io/sys/loop.h"\n'}, "x.h: must not include common/io/sys/loop.h"),
-    ({"edge/core/x.h": '#include "global/core/cluster/sites/site_liveness.h"\n'}, "x.h: must not include global/core/cluster/sites/site_liveness.h"),
+    ({"edge/core/x.h": '#include "global/core/cluster/sites/site_liveness.h"\n'},
+     "x.h: must not include global/core/cluster/sites/site_liveness.h"),
     ({"global/core/cluster/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
     ({"global/core/cluster/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
     ({"global/core/misc/x.h": ""}, "global/core/misc: add this directory"),

@@ -13,7 +13,8 @@ def make_world(tmp_path_factory):
         w.config["escalation_policies"][0] |= policy({"user": "bob"}, {"schedule": "sre"})  # The network team inherits it.
         w.config["escalation_policies"][1] |= policy({"schedule": "storage"}, {"schedule": "dba"})
         w.config["teams"].append({"name": "db", "owns": ["team=db"], "roles": {"primary": "dba"}, "members": ["erin"]})
-        w.config["access"]["grants"] += [{"role": "admin", "team": team, "users": [user]} for team, user in [("network", "bob"), ("db", "erin")]]
+        for team, user in ("network", "bob"), ("db", "erin"):
+            w.config["access"]["grants"].append({"role": "admin", "team": team, "users": [user]})
         w.accounts["erin"] = w.accounts[USER]
         yield w.run()
 

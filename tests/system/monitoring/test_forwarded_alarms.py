@@ -24,7 +24,8 @@ class FillableSite(Cluster):
         self.write_configs(as_yaml(
             cluster={"secret_file": "cluster.key"}, group_wait="0s", teams=[{"name": "root", "escalation_policy": "default"}],
             receivers=[{"name": "pager", "digest": False, "webhook_configs": [{"url": "@RECEIVER@/pager"}]}],
-            escalation_policies=[{"name": "default", "steps": [{"notify": [{"receiver": "pager"}], "delay": "1h"}]}]), alertmanager_yml(url))
+            escalation_policies=[{"name": "default", "steps": [{"notify": [{"receiver": "pager"}], "delay": "1h"}]}]),
+            alertmanager_yml(url))
         self.start_all()
         wait_for("paging duty", PATIENCE_S, lambda: self.duty_holder("fra1"))
         self.write("fra1-e1-full", "")

@@ -9,7 +9,8 @@ ROOT = Path(__file__).resolve().parents[3]
 
 def test_an_update_waits_for_the_lock_and_says_so(tmp_path):
     (tmp_path / "partial").mkdir()
-    options = [f"Dir::State::Lists={tmp_path}", f"Dir::Cache={tmp_path}", "Dir::Etc::SourceList=/dev/null", "Dir::Etc::SourceParts=/dev/null"]
+    options = [f"Dir::State::Lists={tmp_path}", f"Dir::Cache={tmp_path}",
+               "Dir::Etc::SourceList=/dev/null", "Dir::Etc::SourceParts=/dev/null"]
     (tmp_path / "apt.conf").write_text('Dir::Etc::Parts "/dev/null";\n')  # Leaves out the host's hooks.
     script = '. deploy/lib/packages.sh; as_root() { "$@"; }; apt_get update "$@"'
     with (tmp_path / "lock").open("w") as lock:

@@ -104,7 +104,8 @@ def test_the_next_backup_removes_what_a_killed_one_left(folder: str) -> None:
     kept = Path(folder, "kept")
     kept.mkdir()
     series = os.path.basename(works("backup", "kept", "--data", "data", cwd=folder).split(":")[0]).rpartition("_")[0]
-    killed, running, foreign = (kept / f"{name}T000000Z.tar.part" for name in (f"{series}_20200110", f"{series}_20200111", "other_20200110"))
+    killed, running, foreign = (kept / f"{name}T000000Z.tar.part"
+                                for name in (f"{series}_20200110", f"{series}_20200111", "other_20200110"))
     for directory in killed, running, foreign:
         directory.mkdir()
         (directory / "backup").write_text("half")

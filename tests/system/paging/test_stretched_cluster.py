@@ -40,7 +40,8 @@ def make_cluster(tmp_path_factory):
             route={"receiver": "nobody"}, receivers=[{"name": "nobody"}],
             inhibit_rules=[{"source_matchers": ["alertname=SwitchDown"], "target_matchers": ["alertname=HostDown"]}]))
         c.start_all()
-        wait_for("both sites in one cluster", PATIENCE_S, lambda: all(c.at_edge(s, "/api/tocsin/v1/node").get("other_sites") for s in EDGES))
+        wait_for("both sites in one cluster", PATIENCE_S,
+                 lambda: all(c.at_edge(s, "/api/tocsin/v1/node").get("other_sites") for s in EDGES))
         yield c
     finally:
         c.stop()
