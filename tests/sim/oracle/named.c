@@ -61,6 +61,7 @@ struct checker {
     int left_out_from[ALERTS], left_out_until[ALERTS]; /* A silence applies for every holder. */
     bool is_resolved;                                  /* Silenced alerts may still be firing. */
     unsigned teams;                                    /* The teams that have held the incident. */
+    unsigned sent_to[ALERTS]; /* The edges to which a sender posts the alert, while it fires. */
     unsigned keyless; /* The edges that have not connected since they lost their databases. */
     bool is_low;
 };
@@ -179,7 +180,9 @@ static void follow_firings(struct checker *c)
         if (f->began == 0 && HAS(r->firing, a))
             *f = (struct firing){.began = c->now, .covered_until = c->is.snoozed_until[a]};
         f->absent_at = HAS(r->firing, a) ? f->absent_at : c->now;
-        if (HAS(r->firing | r->stale, a))
+        /* M1: An alert does not resolve because the edges that receive it are down. */
+        if (HAS(r->firing | r->stale, a) ||
+            (c->sent_to[a] != 0 && !(c->paths->at[c->now].up & c->sent_to[a])))
             f->seen_at = c->now;
         if (f->forwarded_at == 0 && (r->holders[a] & GLOBALS || may_forward(c, a)))
             f->forwarded_at = c->now;
@@ -262,6 +265,8 @@ static void on_event(struct checker *c, const struct event *e)
     bool is_own = m != NULL ? HAS(m->subjects | m->earlier, c->declared->incident)
                             : e->incident == c->declared->incident;
 
+    EACH_IN (is_own && (e->verb == FIRE || e->verb == RESOLVE) ? e->alerts : 0, a)
+        c->sent_to[a] = e->verb == FIRE ? c->sent_to[a] | (e->nodes & sites_of(ONE(a))) : 0;
     if (e->response > ACCEPTED)
         return;
     if (is_own && e->verb == FIRE)
