@@ -203,6 +203,20 @@ static unsigned listed_alerts(struct watch *w)
     return alerts & ~left_out & ~spared_symptoms(w);
 }
 
+/* R4: A site reports one acknowledgement for a standby incident. If a later answer adds another
+ * team's alerts before that, the earlier one does not count for the team either. */
+static void void_unreported_answer(struct watch *w)
+{
+    unsigned on_standby = w->covered_on_standby;
+
+    if (w->ack == NULL || w->ack->verb != ANSWER || !(w->ack->nodes & EDGES) ||
+        next_contact(w->paths, sites_of(w->ack->nodes), w->ack->t) <= w->now || !other_reading(w))
+        return;
+    restart(w, PAGED, "first_page");
+    w->step.senders = GLOBALS;
+    w->covered_on_standby = on_standby;
+}
+
 static void acknowledge(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? answered_message(w, e) : NULL;
@@ -233,8 +247,10 @@ static void acknowledge(struct watch *w, const struct event *e)
         /* M6: Standby ends the firings of its own site, whatever the other site does. */
         if (w->standby_notified_at[node / 2] > m->t && !(alerts & w->firing))
             return;
-        if (!counts_for_team(w, e, m))
+        if (!counts_for_team(w, e, m)) {
+            void_unreported_answer(w);
             return;
+        }
     }
     /* M3: A snooze may have been given after the firing of a resolved alert had ended. */
     EACH_IN (alerts & ~w->firing, a) {

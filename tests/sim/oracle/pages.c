@@ -397,6 +397,10 @@ static void judge_standby_page(struct watch *w, const struct message *m)
 
 static bool is_quiet(const struct watch *w, const struct message *m)
 {
+    /* I4: A suppression has ended in the second of the answer, so its page may have come first. */
+    if (w->ack != NULL && w->changing_ack == w->ack && w->ack->t == w->now &&
+        (w->audible & w->history[w->now - 1].suppressed))
+        return false;
     if (m->method != BY_STANDBY)
         return w->now - w->loud_at[SITES] > QUIET_AFTER_S;
     /* Standby merges the incidents of different teams, and then pages for any of them. */

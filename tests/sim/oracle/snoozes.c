@@ -28,12 +28,22 @@ unsigned snoozed_alerts(const struct watch *w)
     return snoozed_at(w, w->now);
 }
 
+bool has_snooze_just_ended(const struct watch *w)
+{
+    return (snoozed_at(w, w->now - 1) & ~snoozed_alerts(w)) != 0;
+}
+
 /* An answer replaces only the snoozes that had ended when a global node sent its message. */
-static unsigned kept_snoozed(const struct watch *w, const struct event *e)
+static unsigned kept_snoozed(struct watch *w, const struct event *e)
 {
     const struct message *m = e->verb == ANSWER ? &w->record->messages.v[e->message] : NULL;
 
-    return snoozed_at(w, m != NULL && m->node >= G1 ? m->t : w->now);
+    if (m == NULL || m->node < G1)
+        return snoozed_alerts(w);
+    /* The message may have come first if a snooze ended in the same second. */
+    if (snoozed_at(w, m->t - 1) & ~snoozed_at(w, m->t) && other_reading(w))
+        return snoozed_at(w, m->t - 1);
+    return snoozed_at(w, m->t);
 }
 
 void snoozes_note_answer(struct watch *w, const struct event *e, unsigned alerts)

@@ -130,6 +130,15 @@ static bool remove_acknowledgers(struct watch *w)
     return false;
 }
 
+static bool has_only_removed_acknowledgers(const struct watch *w)
+{
+    for (int user = ANN; user < USERS; user++) {
+        if (w->acks[user] != NULL && !is_removed(w, user))
+            return false;
+    }
+    return is_removed(w, w->aside.ack->by);
+}
+
 /* R8: An incident moves once all nodes that still count as live have the new configuration. */
 static bool has_just_lost_node(const struct watch *w)
 {
@@ -157,6 +166,9 @@ static void follow_people(struct watch *w)
         set_acknowledgement_aside(w);
         w->ack = NULL;
     }
+    /* R6: A removed user's answer has ended, so it does not run out after the current run. */
+    if (w->ack == NULL && w->aside.ack != NULL && has_only_removed_acknowledgers(w))
+        w->aside.ack = NULL;
     if (w->ack != NULL && remove_acknowledgers(w)) {
         uses(w, FEATURE_RELOADS);
         restart(w, ESCALATES, "acknowledger_removed");
@@ -515,6 +527,18 @@ void end_answer(struct watch *w, unsigned covered)
     restart(w, ESCALATES, w->is_snoozed ? "snooze_ends" : "acknowledgement_ends");
 }
 
+/* M3: A snooze ends in the second in which a run pages for other firings, which may come first. */
+static bool follows_page_for_others(struct watch *w)
+{
+    if (w->step.check == NULL || w->step.due > w->now || !has_snooze_just_ended(w))
+        return false;
+    VEC_EACH (&w->record->messages, const struct message, m) {
+        if (m->t == w->now && m->is_page && HAS(m->incidents, w->declared.incident))
+            return other_reading(w);
+    }
+    return false;
+}
+
 /* Returns whether the run has taken its last step, and has no call left to make. */
 static bool has_run_finished(const struct watch *w)
 {
@@ -561,7 +585,7 @@ static void follow_acknowledgement(struct watch *w)
     EACH_IN (w->audible & w->maybe_covered & ~w->covered, a)
         w->covered |= other_reading(w) ? 0 : ONE(a);
     w->maybe_covered &= ~w->audible;
-    if (w->ack != NULL && has_answer_ended(w)) {
+    if (w->ack != NULL && has_answer_ended(w) && !follows_page_for_others(w)) {
         /* M2: The wait counts from the start of a firing. */
         bool waited = first_start(w, w->audible & ~w->covered) + new_firing_wait(w) <= w->now;
 

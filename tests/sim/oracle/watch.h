@@ -210,6 +210,7 @@ bool take_extra_page(struct watch *w, const struct message *m);
 
 /* snoozes.c */
 unsigned snoozed_alerts(const struct watch *w);
+bool has_snooze_just_ended(const struct watch *w);
 /* Call it before the answer is added to `covered`. */
 void snoozes_note_answer(struct watch *w, const struct event *e, unsigned alerts);
 /* Removes the alerts from all snoozes. */
