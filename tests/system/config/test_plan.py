@@ -294,7 +294,7 @@ escalation_policies:
   - {name: fast, steps: [{notify: [{user: bob}], delay: 5s}, {notify: [{receiver: room}], delay: 1d}]}
 teams:
   - {name: root, escalation_policy: slow, members: [nobody]}
-  - {name: storage, owns: ['team="storage"'], members: [@USER@]}
+  - {name: storage, owns: ['team="storage"'], members: [@USER@], roles: {backup: sre}}
   - {name: network, owns: ['team="network"'], escalation_policy: fast, members: [@USER@]}
 """.replace("@USER@", USER)
 
