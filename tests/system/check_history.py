@@ -26,6 +26,7 @@ import sys
 
 ACK_GRACE_S = 3.0      # a page that was on its way when the ack was answered
 IN_FLIGHT_S = 10.0     # a page accepted so long before a kill may be unknown to the node that sent it
+LEASE_S = 30.0         # for this long after a kill, two nodes may have paging duty for one site
 OF_ITSELF = "Tocsin"   # alerts that the hierarchy raises about itself
 
 
@@ -165,6 +166,12 @@ def node_of(page):
     return page["body"]["externalURL"]
 
 
+def shared_duty(h, first, second):
+    """Returns whether two nodes paged within a lease of a kill, after which a site's edges can each grant duty to another node (I5)."""
+    return (second["body"]["tocsin"]["possible_duplicate"] == "dc_split" and node_of(first) != node_of(second) and
+            any(second["at"] - LEASE_S <= k["at"] <= second["at"] for k in h.kills))
+
+
 def repeat_faults(h):
     """A page comes twice only with a mark, and only for a reason."""
     faults, seen = [], collections.defaultdict(list)
@@ -175,7 +182,7 @@ def repeat_faults(h):
             pair = f"{title_of(p)} {tuple_of(p)}, {p['at'] - before[-1]['at']:.1f} s apart, from {node_of(before[-1])} and {node_of(p)}"
             if not cause:
                 faults.append(f"repeated without a mark: {pair}")
-            elif not explains(h, before[-1]["at"], p["at"]):
+            elif not explains(h, before[-1]["at"], p["at"]) and not shared_duty(h, before[-1], p):
                 faults.append(f"repeated ({cause}) though no node was killed or cut off: {pair}")
         before.append(p)
     repeated = sum(len(v) - 1 for v in seen.values())

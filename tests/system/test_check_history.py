@@ -166,6 +166,14 @@ def test_two_nodes_that_page_for_two_sites_after_a_failure_need_the_mark(apart):
     assert any("repeated without a mark: A" in f for f in faults(rows, pages))
 
 
+@pytest.mark.parametrize("at, node, cause, is_sound", [
+    (32, "g2", "dc_split", True), (33, "g2", "dc_split", False), (32, "g1", "dc_split", False), (32, "g2", "restart", False)])
+def test_a_kill_explains_a_marked_page_from_a_second_node_for_one_lease(at, node, cause, is_sound):
+    rows, pages = sound()
+    pages += [page(at, "ia", "A", step=7), page(at + 0.1, "ia", "A", step=7, node=node, cause=cause)]
+    assert (faults(rows, pages) == []) == is_sound
+
+
 def test_what_a_node_that_was_cut_off_has_opened_late_is_no_loss():
     rows, pages = sound()
     open_too_late(rows, pages)
