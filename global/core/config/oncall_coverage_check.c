@@ -1,11 +1,11 @@
 #include "global/core/config/oncall_coverage_check.h"
 
 #include "common/base/vec.h"
-#include "global/core/config/edit_overlay/schedule_teams.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/rotation.h"
 #include "global/core/config/schedule.h"
+#include "global/core/config/schedule_teams.h"
 #include "global/core/config/second_person_check.h"
 #include "global/core/config/team_members.h"
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "global/core/config/edit_overlay/schedule_teams.h"
 #include "global/core/config/permissions.h"
+#include "global/core/config/schedule_teams.h"
 
 struct global;
 

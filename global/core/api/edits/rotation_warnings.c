@@ -2,8 +2,8 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/display_name.h"
-#include "global/core/config/edit_overlay/schedule_teams.h"
 #include "global/core/config/local_time.h"
+#include "global/core/config/schedule_teams.h"
 #include "global/core/oncall/policy_targets.h"
 #include "global/core/oncall/rota.h"
 #include "global/core/oncall/user_shifts.h"

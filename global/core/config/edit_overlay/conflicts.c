@@ -1,8 +1,8 @@
 #include "global/core/config/edit_overlay/conflicts.h"
 
 #include "common/base/arrays.h"
-#include "global/core/config/edit_overlay/schedule_teams.h"
 #include "global/core/config/edit_overlay/scope.h"
+#include "global/core/config/schedule_teams.h"
 
 #define NAMES_SHOWN_MAX 10
 

@@ -1,4 +1,4 @@
-#include "global/core/config/edit_overlay/schedule_teams.h"
+#include "global/core/config/schedule_teams.h"
 
 static bool is_role_of(const struct schedule *s, const struct team *t)
 {
