@@ -306,6 +306,7 @@ static int listen_all(struct daemon *d, uint16_t *ret_port, struct err *err)
                                       .on_close = daemon_on_gone,
                                       .on_drain = daemon_on_drain,
                                       .arg = d,
+                                      .body_limit = daemon_body_limit,
                                       .tls = web_config_tls(d->web),
                                       .guard = &d->guard};
     int n = (int)addresses->n;

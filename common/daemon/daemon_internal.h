@@ -145,6 +145,8 @@ void daemon_on_gone(struct http_server *server, uint64_t id, void *arg);
 void daemon_on_web_timeout(void *arg);
 /* Returns the row of the route table for a web request, or NULL if there is none. */
 const struct endpoint *daemon_endpoint_of(const struct daemon *d, const struct http_request *req);
+/* Returns the limit for the body of a web request. `arg` is the daemon. */
+size_t daemon_body_limit(struct str method, struct str path, void *arg);
 void daemon_guard_init(struct daemon *d);
 /* Sends a complete response without involving the engine. */
 void daemon_reply_direct(struct daemon *d, struct active_request *e,

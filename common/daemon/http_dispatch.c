@@ -36,6 +36,17 @@ const struct endpoint *daemon_endpoint_of(const struct daemon *d, const struct h
     return endpoint_find(d->program->endpoints, method_for(req, path), path).exact;
 }
 
+size_t daemon_body_limit(struct str method, struct str path, void *arg)
+{
+    const struct daemon *d = arg;
+    const struct endpoint *e =
+        daemon_endpoint_of(d, &(struct http_request){.method = method, .path = path});
+
+    /* Without a row, no handler parses the body. It can be a batch of alerts for a wrong URL, whose
+     * client needs the redirect or the error about the path. */
+    return e != NULL ? e->body_bytes_max : BODY_LARGE;
+}
+
 static bool endpoint_has_flag(const struct daemon *d, const struct http_request *req, unsigned flag)
 {
     const struct endpoint *e = daemon_endpoint_of(d, req);

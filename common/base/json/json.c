@@ -15,6 +15,7 @@
 struct builder {
     struct json_reader r;
     struct buf keys; /* Stack of NUL-terminated keys whose values are still being parsed. */
+    size_t values_left;
 };
 
 static struct json_object *read_value(struct builder *b);
@@ -100,6 +101,11 @@ static struct json_object *read_value(struct builder *b)
 {
     bool boolean;
 
+    if (b->values_left == 0) {
+        json_reader_fail(&b->r, "too many values");
+        return NULL;
+    }
+    b->values_left--;
     switch (json_reader_kind(&b->r)) {
     case JSON_STRING:
         return read_string(&b->r);
@@ -143,7 +149,7 @@ static int parse_document(struct str text, struct json_opt opt, struct json_obje
                           struct err *err)
 {
     struct json_object *o;
-    struct builder b;
+    struct builder b = {.values_left = opt.values_max > 0 ? opt.values_max : SIZE_MAX};
     struct json_reader *r = &b.r;
 
     json_reader_init(r, text, opt.repair_utf8);

@@ -17,6 +17,9 @@ struct json_opt {
     /* Replace invalid UTF-8 and lone surrogates with U+FFFD, as Go does, instead of failing. */
     bool repair_utf8;
     bool ignore_trailing; /* Ignore data after the first value, as Alertmanager's API does. */
+    /* Maximum number of values at all levels, or 0 for no limit. An empty object takes about 800
+     * bytes of memory, so the length of the text is no sufficient limit. */
+    size_t values_max;
 };
 
 /* Parses JSON strictly according to RFC 8259, except that \u0000 in a key is an error because

@@ -22,6 +22,8 @@ extern "C" {
 static const int64_t MEMORY_MAX = 8 << 20;
 static const size_t LONG_BYTES = 64 << 10;
 static const size_t PIECE_BYTES = 8 << 10; /* Approximate size of each piece of a split pattern. */
+/* Limit for the instructions in all pieces, which only counted repetitions can reach. */
+static const size_t INSTRUCTIONS_MAX = 10 * REGEX_BYTES_MAX;
 static const size_t CLASS_BYTES_MAX = 64;  /* Maximum length of a \p{name}. */
 
 /* Simple patterns are compiled on first use. Compiling takes about 20 us and 2 KiB, and with
@@ -241,6 +243,8 @@ static int regex_from_pieces(const std::vector<std::string> &pieces, bool whole,
         if (!r->pieces.back()->ok())
             return err_set(err, -EINVAL, REGEX_INVALID_PREFIX "%s",
                            r->pieces.back()->error().c_str());
+        if (regex_size(r.get()) > INSTRUCTIONS_MAX)
+            return err_set(err, -EINVAL, REGEX_INVALID_PREFIX "the pattern is too complex");
     }
     *ret = r.release();
     return 0;
@@ -283,6 +287,17 @@ extern "C" bool regex_escapes_anchors(struct str pattern)
 
     return pattern.n <= REGEX_BYTES_MAX && translate(pattern, &t) && t.closed_early &&
            piece_new(anchor_pattern(t.text))->ok();
+}
+
+extern "C" size_t regex_size(const struct regex *r)
+{
+    size_t size = 0;
+
+    if (r == nullptr || !r->lazy_pattern.empty())
+        return 0;
+    for (const std::unique_ptr<re2::RE2> &re : r->pieces)
+        size += static_cast<size_t>(re->ProgramSize());
+    return size;
 }
 
 extern "C" void regex_free(struct regex *r)

@@ -25,6 +25,10 @@ MUST_CHECK int regex_new(struct str pattern, struct regex **ret, struct err *err
 /* Returns true if the pattern compiles only because it closes the group that regex_new puts around
  * it, as db)|(web does. Such a pattern is not fully anchored, so it can match part of a string. */
 bool regex_escapes_anchors(struct str pattern);
+/* Returns the number of instructions of the compiled pattern, which determines the time and memory
+ * that compiling takes. A character needs about one and a dot nine, but a short pattern with a
+ * repeated class, such as \pL{300}, needs 350,000. Returns 0 for NULL and for a simple pattern. */
+size_t regex_size(const struct regex *r);
 void regex_free(struct regex *r);
 bool regex_match(const struct regex *r, struct str text);
 

@@ -1,5 +1,5 @@
-/* The part of a route table's row that both tiers share. It says who may use an endpoint, and how
- * the audit log records it. */
+/* The part of a route table's row that both tiers share. It says who may use an endpoint, how
+ * the audit log records it, and how large its body may be. */
 #pragma once
 
 #include "common/core/access/roles.h"
@@ -28,18 +28,26 @@ enum endpoint_flag {
     ENDPOINT_ANY_ORIGIN = 1 << 7,
 };
 
+/* The usual limits for a request body. The HTTP server rejects a larger body before it reads it. */
+#define BODY_NONE 0          /* The server accepts no body with GET. */
+#define BODY_SMALL KIB(64)   /* A few fields, or a body that is ignored. */
+#define BODY_MEDIUM KIB(256) /* Lists, settings and chat messages. */
+/* Alerts, events and the output of a job, for which a rejection would mean a missed page. */
+#define BODY_LARGE MIB(32)
+
 struct endpoint {
     const char *method;
     const char *path; /* One segment may be a parameter, as in /api/v1/incidents/{id}/ack. */
     enum permission permission;
     const char *action; /* The name in the audit log, such as "incident.ack". */
     unsigned flags;
+    size_t body_bytes_max;
 };
 
-/* Initializes a struct endpoint. A row without a permission does not compile. */
-#define ENDPOINT(method, path, permission, action, flags) \
+/* Initializes a struct endpoint. A row without a permission or a body limit does not compile. */
+#define ENDPOINT(method, path, permission, action, flags, body) \
     { \
-        (method), (path), PERMISSION_##permission, (action), (flags) \
+        (method), (path), PERMISSION_##permission, (action), (flags), (body) \
     }
 
 /* A route table is an array of rows whose first member is a struct endpoint. */

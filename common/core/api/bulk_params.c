@@ -29,6 +29,8 @@ static int reject_action(struct err *err)
 static int read_matchers(struct json_object *list, struct arena *a, struct matchers *ret,
                          struct err *err)
 {
+    if (list != NULL && json_object_array_length(list) > FILTER_MATCHERS_MAX)
+        return err_set(err, -EINVAL, "too many matchers (maximum %d)", FILTER_MATCHERS_MAX);
     JSON_EACH (list, it) {
         if (!json_object_is_type(it.o, json_type_string))
             return err_set(err, -EINVAL,
@@ -78,11 +80,17 @@ static int parse_params(struct json_object *o, struct bulk_params *ret, struct a
         return reject_action(err);
     if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
         return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
+    if (ret->only != NULL && json_object_array_length(ret->only) > BULK_ONLY_MAX)
+        return err_set(err, -EINVAL, "\"only\" lists too many incidents (maximum %d)",
+                       BULK_ONLY_MAX);
     ret->state = incident_verb_find(ret->act)->bulk_state;
     ret->skips_suppressed = STR_IS_ONE_OF(ret->act, "ack", "snooze", "resolve");
     if (with != NULL)
         ret->with =
             arena_str(a, str_from(json_object_to_json_string_ext(with, JSON_C_TO_STRING_PLAIN)));
+    if (ret->with.n > BULK_WITH_BYTES_MAX)
+        return err_set(err, -EINVAL, "\"with\" is too large (maximum %zu bytes)",
+                       (size_t)BULK_WITH_BYTES_MAX);
     rc = read_matchers(matchers, a, &ret->matchers, err);
     if (rc == 0 && ret->matchers.n == 0 && ret->team.n == 0 && ret->site.n == 0)
         return err_set(err, -EINVAL,

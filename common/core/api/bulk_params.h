@@ -7,6 +7,8 @@
 /* Maximum number of incidents if the request does not set "most". */
 #define BULK_INCIDENTS_DEFAULT 100
 #define BULK_INCIDENTS_MAX 500
+#define BULK_ONLY_MAX 2000         /* Maximum number of IDs in "only". */
+#define BULK_WITH_BYTES_MAX KIB(8) /* "with" is parsed again for each incident. */
 #define BULK_ERROR_TOO_MANY \
     "%zu incidents match, which exceeds the limit of %lu; narrow the selection or raise \"most\""
 

@@ -229,7 +229,8 @@ static struct silence to_silence(const struct posted *p, struct arena *a)
 int api_silence_parse(const struct engine_request *r, struct arena *a, struct silence *ret,
                       struct api_error *ret_error)
 {
-    static const struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = true};
+    static const struct json_opt opt = {
+        .repair_utf8 = true, .ignore_trailing = true, .values_max = SILENCE_JSON_VALUES_MAX};
     struct reader reader = {.a = a, .error = ret_error};
     struct posted p = {.starts_wall_ms = WALL_ABSENT, .ends_wall_ms = WALL_ABSENT};
     struct json_object *o = NULL;

@@ -6,6 +6,10 @@
 #include "common/core/api/api_v2_common.h"
 #include "common/core/mute/silence.h"
 
+/* An edge's limit for the body, which leaves room for the escapes of JSON. */
+#define SILENCE_BODY_BYTES_MAX (4 * SILENCE_BYTES_MAX)
+#define SILENCE_JSON_VALUES_MAX 20000
+
 /* Parses the request body into a silence for silence_set_put. Its strings are allocated in the
  * arena. If Alertmanager's API framework would reject the body, returns -EINVAL and sets *ret_error
  * to the first error that the framework would report. */

@@ -8,6 +8,12 @@
 #include "common/base/text/regex.h"
 #include "common/core/model/labels.h"
 
+#define FILTER_MATCHERS_MAX 256
+/* Limit for the sum of regex_size over the matchers of a request. */
+#define FILTER_REGEX_SIZE_MAX 250000
+#define MATCHERS_TOO_COMPLEX \
+    "the regular expressions are too complex; use fewer of them, or smaller repetition counts"
+
 enum matcher_op { MATCH_EQ, MATCH_NE, MATCH_RE, MATCH_NRE };
 
 enum matcher_mode { MATCHER_FALLBACK, MATCHER_CLASSIC, MATCHER_UTF8 };
@@ -44,7 +50,8 @@ struct matchers {
 MUST_CHECK int matchers_parse(struct str text, enum matcher_mode mode, struct arena *a,
                               struct matchers *ret, struct err *err);
 /* Parses a filter typed by a user, which is either one matcher or several in braces. Appends the
- * matchers to *ret. */
+ * matchers to *ret. Returns -E2BIG if the list then exceeds a limit for filters, in which case the
+ * caller must still clear it. */
 MUST_CHECK int matchers_parse_filter(struct str text, enum matcher_mode mode, struct arena *a,
                                      struct matchers *ret, struct err *err);
 /* Parses exactly one matcher, as used in command-line arguments. */

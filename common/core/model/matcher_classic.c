@@ -165,10 +165,11 @@ static int read_element(struct str element, struct matchers *known, struct arena
     return rc;
 }
 
-int matchers_read_classic(struct str text, struct matchers *known, struct arena *a,
-                          struct matchers *ret, struct err *err)
+int matchers_read_classic(struct str text, size_t regex_size_max, struct matchers *known,
+                          struct arena *a, struct matchers *ret, struct err *err)
 {
     struct buf repaired CLEARED = BUF_UP_TO(3 * text.n + 1);
+    size_t regex_total = 0;
     int rc = 0;
 
     utf8_add_repaired(&repaired, text);
@@ -188,8 +189,11 @@ int matchers_read_classic(struct str text, struct matchers *known, struct arena 
             element = trim_unicode(element);
         if (!last || element.n > 0) /* Allow a trailing comma, but no other empty element. */
             rc = read_element(element, known, a, ret, err);
-        if (last)
+        if (last || rc < 0)
             break;
+        regex_total += regex_size(ret->v[ret->n - 1].regex);
+        if (regex_total > regex_size_max)
+            return err_set(err, -E2BIG, MATCHERS_TOO_COMPLEX);
         s = str_sub(s, end + 1, s.n);
     }
     return rc;

@@ -38,11 +38,12 @@ static void return_regexes(struct matchers *classic, struct matchers *utf8)
     }
 }
 
-static int read_fallback(struct str text, struct arena *a, struct matchers *ret, struct err *err)
+static int read_fallback(struct str text, size_t regex_size_max, struct arena *a,
+                         struct matchers *ret, struct err *err)
 {
     struct matchers utf8 = {0}, classic = {0};
-    int utf8_rc = matchers_read_utf8(text, a, &utf8, NULL);
-    int classic_rc = matchers_read_classic(text, &utf8, a, &classic, err);
+    int utf8_rc = matchers_read_utf8(text, regex_size_max, a, &utf8, NULL);
+    int classic_rc = matchers_read_classic(text, regex_size_max, &utf8, a, &classic, err);
     int rc = 0;
 
     if (utf8_rc < 0 && classic_rc < 0) {
@@ -61,28 +62,34 @@ static int read_fallback(struct str text, struct arena *a, struct matchers *ret,
     return rc;
 }
 
-int matchers_parse(struct str text, enum matcher_mode mode, struct arena *a, struct matchers *ret,
-                   struct err *err)
+static int parse_list(struct str text, enum matcher_mode mode, size_t regex_size_max,
+                      struct arena *a, struct matchers *ret, struct err *err)
 {
     struct matchers parsed = {0};
     int rc;
 
     if (mode == MATCHER_FALLBACK)
-        return read_fallback(text, a, ret, err);
+        return read_fallback(text, regex_size_max, a, ret, err);
     if (mode == MATCHER_CLASSIC)
-        rc = matchers_read_classic(text, NULL, a, &parsed, err);
+        rc = matchers_read_classic(text, regex_size_max, NULL, a, &parsed, err);
     else
-        rc = matchers_read_utf8(text, a, &parsed, err);
+        rc = matchers_read_utf8(text, regex_size_max, a, &parsed, err);
     if (rc == 0)
         append(ret, &parsed, MATCHER_FINE, a);
     matchers_clear(&parsed);
     return rc;
 }
 
+int matchers_parse(struct str text, enum matcher_mode mode, struct arena *a, struct matchers *ret,
+                   struct err *err)
+{
+    return parse_list(text, mode, SIZE_MAX, a, ret, err);
+}
+
 static int parse_one_utf8(struct str text, struct arena *a, struct matcher *ret, struct err *err)
 {
     struct matchers parsed = {0};
-    int rc = matchers_read_utf8(text, a, &parsed, err);
+    int rc = matchers_read_utf8(text, FILTER_REGEX_SIZE_MAX, a, &parsed, err);
 
     if (rc == 0 && parsed.n == 0)
         rc = err_set(err, -EINVAL, "no matchers");
@@ -130,18 +137,33 @@ int matcher_parse(struct str text, enum matcher_mode mode, struct arena *a, stru
     return parse_one_fallback(text, a, ret, err);
 }
 
+static int check_filter_size(const struct matchers *m, struct err *err)
+{
+    size_t regex_total = 0;
+
+    if (m->n > FILTER_MATCHERS_MAX)
+        return err_set(err, -E2BIG, "too many matchers (maximum %d)", FILTER_MATCHERS_MAX);
+    for (size_t i = 0; i < m->n; i++)
+        regex_total += regex_size(m->v[i].regex);
+    return regex_total > FILTER_REGEX_SIZE_MAX ? err_set(err, -E2BIG, MATCHERS_TOO_COMPLEX) : 0;
+}
+
 int matchers_parse_filter(struct str text, enum matcher_mode mode, struct arena *a,
                           struct matchers *ret, struct err *err)
 {
     struct str trimmed = str_trim(text);
     struct matcher one;
-    int rc;
+    int rc = -EINVAL;
 
-    if (str_starts(trimmed, STR("{")) && str_ends(trimmed, STR("}")) &&
-        matchers_parse(text, mode, a, ret, NULL) == 0)
-        return 0;
-    rc = matcher_parse(text, mode, a, &one, err);
-    if (rc == 0)
+    if (str_starts(trimmed, STR("{")) && str_ends(trimmed, STR("}")))
+        rc = parse_list(text, mode, FILTER_REGEX_SIZE_MAX, a, ret, NULL);
+    if (rc == -E2BIG)
+        return err_set(err, rc, MATCHERS_TOO_COMPLEX);
+    if (rc < 0) {
+        rc = matcher_parse(text, mode, a, &one, err);
+        if (rc < 0)
+            return rc;
         matchers_add(ret, one, a);
-    return rc;
+    }
+    return check_filter_size(ret, err);
 }

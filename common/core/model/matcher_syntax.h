@@ -16,10 +16,11 @@ MUST_CHECK int matcher_make_known(enum matcher_op op, struct str name, struct st
 
 /* The list parsers fill a zeroed *ret. On failure, *ret contains the matchers parsed so far, and
  * the caller must clear it. `known` is the UTF-8 parser's result for the same input, or NULL. Its
- * regexes are moved to *ret so that they are not compiled twice. */
-MUST_CHECK int matchers_read_classic(struct str text, struct matchers *known, struct arena *a,
-                                     struct matchers *ret, struct err *err);
+ * regexes are moved to *ret so that they are not compiled twice. The parsers stop with
+ * -E2BIG when the sum of regex_size exceeds regex_size_max. */
+MUST_CHECK int matchers_read_classic(struct str text, size_t regex_size_max, struct matchers *known,
+                                     struct arena *a, struct matchers *ret, struct err *err);
 MUST_CHECK int matcher_read_classic(struct str text, struct matcher *known, struct arena *a,
                                     struct matcher *ret, struct err *err);
-MUST_CHECK int matchers_read_utf8(struct str text, struct arena *a, struct matchers *ret,
-                                  struct err *err);
+MUST_CHECK int matchers_read_utf8(struct str text, size_t regex_size_max, struct arena *a,
+                                  struct matchers *ret, struct err *err);

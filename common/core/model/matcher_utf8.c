@@ -20,6 +20,7 @@ struct token {
 struct reader {
     struct str rest;
     size_t column; /* Column of the first rune in `rest`. */
+    size_t regex_total, regex_size_max;
     struct arena *arena;
     struct matchers *ret;
     struct err *err;
@@ -257,8 +258,11 @@ static int read_matcher(struct reader *r)
     rc = read_text(r, "expected label value", &value);
     if (rc < 0)
         return rc;
+    if (r->regex_total > r->regex_size_max)
+        return err_set(r->err, -E2BIG, MATCHERS_TOO_COMPLEX);
     if (matcher_make(t.op, buf_str(&name), buf_str(&value), r->arena, &m, r->err) < 0)
         return err_wrap(r->err, "failed to create matcher");
+    r->regex_total += regex_size(m.regex);
     matchers_add(r->ret, m, r->arena);
     return 0;
 }
@@ -311,10 +315,15 @@ static int read_end(struct reader *r, bool opened)
     return 0;
 }
 
-int matchers_read_utf8(struct str text, struct arena *a, struct matchers *ret, struct err *err)
+int matchers_read_utf8(struct str text, size_t regex_size_max, struct arena *a,
+                       struct matchers *ret, struct err *err)
 {
     struct err local_err = {0};
-    struct reader r = {.rest = text, .arena = a, .ret = ret, .err = err != NULL ? err : &local_err};
+    struct reader r = {.rest = text,
+                       .regex_size_max = regex_size_max,
+                       .arena = a,
+                       .ret = ret,
+                       .err = err != NULL ? err : &local_err};
     struct token t;
     int rc = peek(&r, &t);
     bool opened = rc == 0 && t.kind == T_OPEN;

@@ -27,6 +27,8 @@
     "too many ended silences; forgetting the oldest, which a node that is offline could revive"
 #define SILENCE_SETS_MAX 64
 #define SILENCE_MATCHERS_MAX 256 /* Limit on the total over all matcher sets of one silence. */
+/* For silence_is_too_complex on an edge. A list of host names that fills a silence is within it. */
+#define SILENCE_REGEX_SIZE_MAX 2000000
 #define SILENCE_ID_BYTES_MAX 128
 #define SILENCE_BYTES_MAX MIB(1) /* Measured by silence_wire_bytes. */
 

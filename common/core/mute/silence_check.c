@@ -113,6 +113,26 @@ static int copy_sets(const struct silence *in, bool classic_names, struct arena 
     return 0;
 }
 
+bool silence_is_too_complex(const struct silence *s, size_t regex_size_max)
+{
+    size_t total = 0;
+
+    for (size_t i = 0; i < s->sets_n; i++) {
+        for (size_t k = 0; k < s->sets[i].n && total <= regex_size_max; k++) {
+            const struct matcher *m = &s->sets[i].v[k];
+            struct regex *r = NULL;
+
+            if (m->op != MATCH_RE && m->op != MATCH_NRE)
+                continue;
+            if (regex_new(m->value, &r, NULL) < 0)
+                return false; /* silence_copy_checked stops here too, and reports the error. */
+            total += regex_size(r);
+            regex_free(r);
+        }
+    }
+    return total > regex_size_max;
+}
+
 int silence_copy_checked(const struct silence *in, bool classic_names, struct arena *a,
                          struct silence *ret, struct err *err)
 {

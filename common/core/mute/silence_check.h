@@ -11,3 +11,6 @@ void silence_clear(struct silence *s); /* Frees the regexes. */
 
 /* Returns whether both silences have the same matcher sets in the same order. */
 bool silence_same_matchers(const struct silence *a, const struct silence *b);
+/* Returns whether the sum of regex_size exceeds the limit. Only requests are checked, so that
+ * stored and replicated silences keep their effect. */
+bool silence_is_too_complex(const struct silence *s, size_t regex_size_max);

@@ -275,7 +275,10 @@ static void on_reader_state(struct conn *c)
         return;
     case HTTP_READER_ERROR:
         c->server->stats.bad_requests++;
-        conn_fail(c, r->status, r->reason);
+        if (r->status == 413)
+            conn_reject_body(c);
+        else
+            conn_fail(c, r->status, r->reason);
         return;
     }
 }
@@ -569,6 +572,8 @@ void conn_new(struct listener *l, int fd, const struct sockaddr_storage *from,
                                      .head_bytes_max = s->o.head_bytes_max,
                                      .headers_max = s->o.headers_max,
                                      .body_bytes_max = l->o.body_bytes_max,
+                                     .body_limit = l->o.body_limit,
+                                     .arg = l->o.arg,
                                  });
     loop_timer_init(&c->deadline, s->loop, on_deadline, c);
     c->state = c->tls ? CONN_HANDSHAKE : CONN_IDLE;

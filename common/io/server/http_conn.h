@@ -139,5 +139,7 @@ void conn_recheck(struct conn *c); /* Closes c if its client certificate is no l
 /* ---- http_reply.c ---- */
 /* Sends an error response and then closes the connection. */
 void conn_fail(struct conn *c, int status, const char *reason);
+/* Like conn_fail with status 413, but states the limit, in the format of the requested API. */
+void conn_reject_body(struct conn *c);
 void conn_continue(struct conn *c); /* Sends "100 Continue". */
 void conn_written(struct conn *c);  /* Called when all output has been written to the socket. */

@@ -245,7 +245,7 @@ static bool length_parse(struct http_reader *r, struct str text)
         if (text.p[i] < '0' || text.p[i] > '9')
             return reject(r, 400, "invalid Content-Length header");
     }
-    if (!str_to_u64(text, &r->content_length) || r->content_length > r->limits.body_bytes_max)
+    if (!str_to_u64(text, &r->content_length))
         return reject(r, 413, "the request body is too large");
     return true;
 }
@@ -273,6 +273,8 @@ static bool framing_parse(struct http_reader *r)
     if ((r->chunked || r->content_length > 0) &&
         (str_eq_c(r->method, "GET") || str_eq_c(r->method, "HEAD")))
         return reject(r, 400, "GET and HEAD requests must not have a body");
+    if (r->content_length > r->body_bytes_max)
+        return reject(r, 413, "the request body is too large");
     return true;
 }
 
@@ -311,14 +313,25 @@ static void connection_parse(struct http_reader *r)
     r->keep_alive = !close && (r->minor == 1 || keep);
 }
 
+static size_t body_limit(const struct http_reader *r)
+{
+    struct str value = STR_EMPTY;
+
+    if (r->limits.body_limit == NULL || (header_count(r, "Content-Length", &value) == 0 &&
+                                         header_count(r, "Transfer-Encoding", &value) == 0))
+        return r->limits.body_bytes_max;
+    return r->limits.body_limit(r->method, r->path, r->limits.arg);
+}
+
 static void head_complete(struct http_reader *r)
 {
     r->headers = r->header_table;
+    r->body_bytes_max = body_limit(r);
     if (!host_check(r) || !framing_parse(r) || !expect_parse(r))
         return;
     connection_parse(r);
     /* Add 1, because a buffer limit of zero means unlimited. */
-    r->body.max = r->limits.body_bytes_max + 1;
+    r->body.max = r->body_bytes_max + 1;
     r->body_left = r->chunked ? 0 : r->content_length;
     r->state = r->chunked || r->body_left > 0 ? HTTP_READER_BODY : HTTP_READER_DONE;
 }
@@ -449,7 +462,7 @@ static size_t head_feed(struct http_reader *r, const char *p, size_t n)
 static void body_grow(struct http_reader *r, size_t more)
 {
     size_t want = r->body.n + more, doubled = 2 * r->body.cap;
-    size_t limit = r->chunked ? r->limits.body_bytes_max : (size_t)r->content_length;
+    size_t limit = r->chunked ? r->body_bytes_max : (size_t)r->content_length;
 
     if (want < r->body.cap)
         return;
@@ -506,7 +519,7 @@ static void chunk_size_end(struct http_reader *r)
     r->chunk_digits = 0;
     if (r->body_left == 0)
         r->chunk_state = CHUNK_END_CR;
-    else if (r->body_left > r->limits.body_bytes_max - r->body.n)
+    else if (r->body_left > r->body_bytes_max - r->body.n)
         reject(r, 413, "the request body is too large");
     else
         r->chunk_state = CHUNK_DATA;

@@ -15,6 +15,9 @@ struct http_reader_limits {
     size_t head_bytes_max; /* Limit for all header lines together. Status 431 if exceeded. */
     size_t headers_max;    /* Maximum number of headers. Status 431 if exceeded. */
     size_t body_bytes_max; /* Limit for the body. Status 413 if exceeded. */
+    /* If not NULL, returns the limit for a request that has a body, in place of body_bytes_max. */
+    size_t (*body_limit)(struct str method, struct str path, void *arg);
+    void *arg;
 };
 
 #define HTTP_LINE_BYTES_DEFAULT KIB(8)
@@ -51,6 +54,7 @@ struct http_reader {
     bool expect_continue; /* True if the client expects "100 Continue" before sending the body. */
     bool chunked;
     uint64_t content_length; /* 0 if the body is chunked or absent. */
+    size_t body_bytes_max;   /* The limit for this request's body. */
     struct buf body;
 
     /* The remaining members are private. */

@@ -358,18 +358,35 @@ void http_abort(struct http_server *server, uint64_t id)
     conn_close(c);
 }
 
+static void reply_and_close(struct conn *c, struct http_reply *reply)
+{
+    reply->close = true;
+    c->no_body = false;
+    c->keep_alive = false;
+    conn_reply(c, reply);
+}
+
+void conn_reject_body(struct conn *c)
+{
+    struct buf text CLEARED = BUF_EMPTY, b CLEARED = BUF_EMPTY;
+    struct http_reply reply;
+
+    buf_add_fmt(&text, "the request body is too large (maximum %zu bytes for this endpoint)\n",
+                c->reader.body_bytes_max);
+    reply = http_error(&(struct http_request){.path = c->reader.path}, 413, buf_str(&text), &b);
+    reply_and_close(c, &reply);
+}
+
 void conn_fail(struct conn *c, int status, const char *reason)
 {
     static const struct http_header retry = {STR_INIT("Retry-After"), STR_INIT("1")};
     struct http_reply reply = {.status = status,
                                .content_type = STR("text/plain; charset=utf-8"),
-                               .body = str_from(reason),
-                               .close = true};
+                               .body = str_from(reason)};
+
     if (status == 503) {
         reply.headers = &retry;
         reply.headers_n = 1;
     }
-    c->no_body = false;
-    c->keep_alive = false;
-    conn_reply(c, &reply);
+    reply_and_close(c, &reply);
 }

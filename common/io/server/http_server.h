@@ -73,6 +73,8 @@ struct http_listener_options {
     /* NULL to allow all requests. Borrowed, and must outlive the server. */
     const struct http_guard *guard;
     size_t body_bytes_max; /* 0 means HTTP_BODY_BYTES_DEFAULT. */
+    /* Returns the limit for one request's body, in place of body_bytes_max. May be NULL. */
+    size_t (*body_limit)(struct str method, struct str path, void *arg);
     /* Set if clients abandon a handshake after handshake_ms and retry. Under overload, the server
      * then drops connections that have waited too long. */
     bool drop_stale_handshakes;

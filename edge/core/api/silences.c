@@ -8,6 +8,7 @@
 #include "common/core/api/silence_json.h"
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/model/matcher_contradictions.h"
+#include "common/core/mute/silence_check.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/store_backlog.h"
@@ -257,7 +258,8 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
      * in Alertmanager. */
     if (r->who.by == LOGIN_PROXY || (r->local != NULL && r->local->access != NULL))
         s.created_by = r->who.user;
-    problem = api_silence_validate(&s, now);
+    problem = silence_is_too_complex(&s, SILENCE_REGEX_SIZE_MAX) ? MATCHERS_TOO_COMPLEX
+                                                                 : api_silence_validate(&s, now);
     if (problem != NULL) {
         api_reply_string(out, r, 400, str_from(problem));
         return;

@@ -10,7 +10,6 @@
 /* Limits for one request, so that it cannot delay pages or fill the write queue. */
 #define ALERTS_MAX 1000
 #define ROW_BYTES_MAX MIB(2)
-#define REQUEST_BYTES_MAX KIB(16)
 
 static void write_alert(const struct edge *e, const struct sender_entry *entry,
                         struct json_writer *w)
@@ -83,7 +82,7 @@ void sender_serve_resolve(struct edge *e, const struct engine_request *r, struct
         out_reply_error(out, r->id, 405, "method_not_allowed");
         return;
     }
-    if (r->body.n > REQUEST_BYTES_MAX || json_view_parse_object(r->body, a, &o, NULL) < 0 ||
+    if (json_view_parse_object(r->body, a, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("sender", &sender), INTO("dedup_key", &key), INTO("all", &all)) <
             0 ||
         sender.n == 0 || all == (key.n > 0)) {

@@ -96,16 +96,19 @@ static void reply_stored(struct global *g, const struct engine_request *r, struc
 /* Validates the silence. Returns the error message, or an empty string if the silence is valid. */
 static struct str validation_error(const struct global *g, const struct silence *s, struct arena *a)
 {
-    const char *message = api_silence_validate(s, node_now(g));
+    const char *message;
     struct err err;
 
+    if (global_silence_too_large(s))
+        return STR("the silence is too large; shorten the comment or use fewer matchers");
+    if (silence_is_too_complex(s, FILTER_REGEX_SIZE_MAX))
+        return STR(MATCHERS_TOO_COMPLEX);
+    message = api_silence_validate(s, node_now(g));
     if (message != NULL)
         return str_from(message);
     if (silence_repeat_check(s, &node_context(g)->zones, &err) < 0)
         return arena_str(a, str_from(err.text));
-    return global_silence_too_large(s)
-               ? STR("the silence is too large; shorten the comment or use fewer matchers")
-               : STR_EMPTY;
+    return STR_EMPTY;
 }
 
 static bool has_any_team(const struct global *g, struct subject login, struct arena *a)

@@ -9,8 +9,8 @@
 static void a_queued_request_keeps_its_link_key(void **state UNUSED)
 {
     static const struct daemon_settings settings;
-    static const struct endpoint rows[] = {
-        ENDPOINT("GET", "/api/v1/incidents/{id}", VIEW, "incident.show", ENDPOINT_LINK)};
+    static const struct endpoint rows[] = {ENDPOINT("GET", "/api/v1/incidents/{id}", VIEW,
+                                                    "incident.show", ENDPOINT_LINK, BODY_SMALL)};
     static const struct endpoint_table table = ENDPOINT_TABLE(rows);
     static const struct daemon_program program = {.endpoints = &table, .requires_login = true};
     struct arena *a CLEARED_ARENA = arena_new(0);

@@ -6,7 +6,6 @@
 
 #include "common/core/integrations/integration.h"
 
-#define TWILIO_ANSWER_BYTES_MAX KIB(64)
 #define TWILIO_SID_N 34
 /* Query parameter of a status callback that holds the page's dedup_key. */
 #define TWILIO_REPORT_OF "page"

@@ -8,7 +8,6 @@
 #include "global/core/api/access/sessions.h"
 #include "global/core/cluster/node/node.h"
 
-#define BODY_BYTES_MAX KIB(16)
 #define INTERVAL_S_DEFAULT 5
 #define LIFETIME_S_DEFAULT 600
 
@@ -148,8 +147,7 @@ void oidc_device_token_post(struct global *g, const struct engine_request *r, st
 
     if (x == NULL)
         return;
-    if (r->body.n <= BODY_BYTES_MAX &&
-        json_view_parse_object(r->body, x->arena, &body, NULL) == 0 &&
+    if (json_view_parse_object(r->body, x->arena, &body, NULL) == 0 &&
         value_unseal(node_config(g)->secret, purpose(g, x), json_view_text(body, "device_code"),
                      x->arena, &x->code))
         oidc_exchange_run(g, x, out);

@@ -11,7 +11,6 @@
 #include "global/core/oncall/edit_store/setting_json.h"
 
 #define PATH_PREFIX "/api/v1/editors/"
-#define BODY_BYTES_MAX (4 * EDIT_VALUE_BYTES_MAX)
 
 /* Answers the request unless its path names a schedule or a team that the client may edit. */
 static bool read_key(const struct global *g, const struct engine_request *r, const char *suffix,
@@ -57,9 +56,6 @@ static int read_body(struct edit_attempt *attempt, bool *keeps_shift, struct are
     const struct json_view *value;
     bool reset = false;
 
-    if (attempt->request->body.n > BODY_BYTES_MAX)
-        return err_set(err, -E2BIG, "the value is too long (maximum %zu bytes)",
-                       (size_t)EDIT_VALUE_BYTES_MAX);
     if (json_view_parse_object(attempt->request->body, a, &attempt->body, err) < 0 ||
         JSON_GET(attempt->body, err, INTO("version", &attempt->change.version),
                  INTO("reset", &reset), INTO("keep_current_shift", keeps_shift)) < 0)

@@ -12,7 +12,6 @@
 #include "global/core/oncall/edit_store/setting_json.h"
 
 #define PATH_PREFIX "/api/v1/edits/"
-#define BODY_BYTES_MAX (4 * EDIT_VALUE_BYTES_MAX)
 
 /* The checks that each kind of object needs in addition to those of the loader. */
 static edit_check *const checks[EDIT_KINDS] = {
@@ -95,9 +94,6 @@ static int read_body(struct edit_attempt *attempt, struct arena *a, struct err *
 {
     struct edit_change *change = &attempt->change;
 
-    if (attempt->request->body.n > BODY_BYTES_MAX)
-        return err_set(err, -E2BIG, "the value is too long (maximum %zu bytes)",
-                       (size_t)EDIT_VALUE_BYTES_MAX);
     if (json_view_parse_object(attempt->request->body, a, &attempt->body, err) < 0 ||
         JSON_GET(attempt->body, err, INTO("version", &change->version)) < 0)
         return -EINVAL;

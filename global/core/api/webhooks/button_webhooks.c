@@ -13,8 +13,6 @@
 #include "global/core/incidents/record/incident_table.h"
 
 #define COMPONENT "buttons"
-#define CHAT_BODY_MAX KIB(256) /* The request includes the whole message. */
-#define NTFY_BODY_MAX KIB(1)
 #define SLACK_SKEW_MAX_S 300
 #define SLACK_TIMEOUT_MS (10 * MS_PER_S)
 #define INVALID_BUTTON \
@@ -24,17 +22,12 @@
 static bool admit(const struct engine_request *r, enum button_service service, bool is_enabled,
                   struct out *out)
 {
-    size_t body_max = service == BUTTONS_NTFY ? NTFY_BODY_MAX : CHAT_BODY_MAX;
-
     if (!str_eq_c(r->method, "POST"))
         out_reply_error(out, r->id, 405, "method not allowed");
     else if (!is_enabled)
         out_reply_error(out, r->id, 404,
                         "this endpoint is disabled because buttons.%s is not set in global.yml",
                         button_service_name(service));
-    else if (r->body.n > body_max)
-        out_reply_error(out, r->id, 413, "the request body is too large (maximum %zu bytes)",
-                        body_max);
     else
         return true;
     return false;

@@ -2,6 +2,8 @@
  * identifies the user and passes the press to button_press.h. */
 #pragma once
 
+#define NTFY_BODY_MAX KIB(1)
+
 struct chat_press;
 struct engine_request;
 struct global;

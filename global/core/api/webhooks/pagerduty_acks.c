@@ -25,7 +25,6 @@
 #include <stdlib.h>
 
 #define COMPONENT "pagerduty"
-#define BODY_MAX KIB(512) /* PagerDuty's webhooks are at most 256 KB. */
 /* An acknowledgement that arrives later than this covers only the alerts that had been paged. */
 #define LATE_ACK_MS (30 * MS_PER_S)
 #define EVENT_AGE_MAX_MS (48 * MS_PER_H) /* PagerDuty stops retrying a webhook after this time. */
@@ -356,8 +355,6 @@ void pagerduty_webhook_post(struct global *g, const struct engine_request *r, st
         out_reply_error(out, r->id, 404,
                         "PagerDuty webhooks are disabled because pagerduty.webhook_secrets is not "
                         "set in global.yml");
-    } else if (r->body.n > BODY_MAX) {
-        out_reply_error(out, r->id, 413, "the request body is too large for a PagerDuty webhook");
     } else if (!is_signed(&node_config(g)->pagerduty, r)) {
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "rejected a PagerDuty webhook with an invalid signature; check "

@@ -19,6 +19,8 @@
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/schema/schema.h"
 
+#define PAGERDUTY_WEBHOOK_BYTES_MAX KIB(512) /* PagerDuty sends at most 256 KB. */
+
 struct global;
 struct pagerduty_acks;
 struct pagerduty_event;

@@ -686,8 +686,6 @@ void twilio_webhook_post(struct global *g, const struct engine_request *r, struc
     if (!str_eq_c(r->method, "POST")) {
         out_reply_error(out, r->id, 405,
                         "method not allowed; this endpoint only accepts POST requests from Twilio");
-    } else if (r->body.n > TWILIO_ANSWER_BYTES_MAX) {
-        out_reply_error(out, r->id, 413, "the request body is too large for a Twilio webhook");
     } else if (!is_signed(g, r, out_arena(out), &any)) {
         node_modules(g)->twilio_acks->counts[PHONE_FORGED] += any;
         if (any)

@@ -10,7 +10,6 @@
 
 #define FIRST_WALL_MS INT64_C(946684800000) /* 2000-01-01 */
 #define LAST_WALL_MS INT64_C(4102444800000) /* 2100-01-01 */
-#define BODY_BYTES_MAX KIB(128)
 #define LABELS_BYTES_MAX KIB(16)
 
 /* A global node would shorten larger labels, so it would not route the alert that the user gave. */
@@ -79,8 +78,6 @@ int simulation_request_parse(struct str body, int64_t now_wall_ms, struct arena 
     struct label *v;
 
     *ret = (struct simulation_request){.site = STR_EMPTY, .wall_ms = now_wall_ms};
-    if (body.n > BODY_BYTES_MAX)
-        return err_set(err, -EINVAL, "the request body is too large (maximum 128 KiB)");
     if (json_view_parse_object(body, a, &o, err) < 0 || check_keys(o, err) < 0 ||
         JSON_GET(o, err, INTO_OBJECT("labels", &labels), INTO("site", &ret->site),
                  INTO("at", &at)) < 0)

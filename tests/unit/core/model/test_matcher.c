@@ -195,9 +195,9 @@ static void both_parsers_share_one_compiled_regex(void **state)
     struct regex *regex;
 
     (void)state;
-    assert_int_equal(matchers_read_utf8(text, arena, &utf8, NULL), 0);
+    assert_int_equal(matchers_read_utf8(text, SIZE_MAX, arena, &utf8, NULL), 0);
     regex = utf8.v[0].regex;
-    assert_int_equal(matchers_read_classic(text, &utf8, arena, &classic, NULL), 0);
+    assert_int_equal(matchers_read_classic(text, SIZE_MAX, &utf8, arena, &classic, NULL), 0);
     assert_ptr_equal(classic.v[0].regex, regex);
     matchers_clear(&utf8);
     matchers_clear(&classic);
