@@ -948,6 +948,7 @@ paths:
                         <<: *setting_fields
                         effective_value: {description: Present if the value that applies differs from the saved value.}
                         redundant: {<<: *boolean, description: The node's files have the same value.}
+                        needs_confirmation: {<<: *boolean, description: The user was absent for an hour. Save the value again to apply it.}
                         file_hash: {<<: *text, description: A hash of the file's value when the edit was saved.}
                         file_layers: {<<: *text, description: "For a schedule, that value as JSON, if it is known."}
                         value_hash: *text

@@ -45,6 +45,7 @@
 #include "global/core/config/config.h"
 #include "global/core/config/edit_overlay/overlay.h"
 #include "global/core/health/contact_alarms.h"
+#include "global/core/health/departed_users.h"
 #include "global/core/health/edit_alarms.h"
 #include "global/core/health/file_alarms.h"
 #include "global/core/health/job_heartbeats.h"
@@ -151,6 +152,8 @@ static bool restore_meta(struct global *g, const struct row_op *row)
         ok = dedup_restore_evicted(g, row->key, o);
     } else if (str_starts(row->key, STR(MISSED_ROW_PREFIX))) {
         ok = missed_alerts_restore(g, row->key, o);
+    } else if (str_starts(row->key, STR(KNOWN_USER_ROW_PREFIX))) {
+        ok = departed_users_restore(g, row->key, o);
     } else if (str_starts(row->key, STR(OUTAGE_ROW_PREFIX))) {
         ok = outages_restore(outboxes_outages(g), row, node_now(g));
     }
@@ -385,6 +388,7 @@ static int64_t run_background(struct global *g, struct out *out)
     if (g->context
             .dry_run) /* The remaining checks look for failures, which a dry run does not have. */
         return wake;
+    wake = min_i64(wake, departed_users_run(g, out));
     wake = min_i64(wake, edit_sync_run(g, out));
     g->context.awaits_edits = edits_are_awaited(g);
     wake = min_i64(wake, overruled_notices_run(g, out));
@@ -646,6 +650,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->oncall_gaps = oncall_gaps_new();
     m->file_alarms = file_alarms_new();
     m->edit_alarms = edit_alarms_new();
+    m->departed_users = departed_users_new();
     m->safety_net = safety_net_new();
     m->missed_alerts = missed_alerts_new();
     m->self_check = self_check_new();
@@ -698,6 +703,7 @@ static void free_modules(struct global *g)
     oncall_gaps_free(g);
     file_alarms_free(g);
     edit_alarms_free(g);
+    departed_users_free(g);
     safety_net_free(g);
     missed_alerts_free(g);
     global_snitch_free(g);

@@ -1,5 +1,4 @@
-/* Implements "tocsinctl edit", which lists, saves, exports, moves and resets edits of every kind.
- */
+/* Implements "tocsinctl edit", which lists, saves, exports, moves, confirms and resets edits. */
 #include "common/base/arrays.h"
 #include "common/base/json/json_output.h"
 #include "common/cli/edits/export.h"
@@ -410,6 +409,43 @@ static int run_move(const struct cli_args *a)
     return cli_fail("%s has no edit; run \"tocsinctl edit list --dormant\"", from.p);
 }
 
+/* ---- confirm ---- */
+
+static int confirm_one(const struct cli_http *h, const struct json_view *item, struct err *err)
+{
+    struct str value = written_value_text(json_view_find(item, STR("value")), cli_arena());
+    struct json_writer *w = json_start(cli_arena());
+
+    json_put_raw(w, "value", value);
+    JSON_PUT(w, KV("version", json_view_text(item, "version")), kv_bool("skip_confirmation", true));
+    return change(h, setting_of(item), "", json_finish(w).p, err);
+}
+
+/* The list has a user's contacts before the notification rules that need them. */
+static int run_confirm(const struct cli_args *a)
+{
+    struct selection s = {0};
+    struct cli_http h;
+    struct err err;
+    size_t n = 0;
+    int status = 0;
+
+    if (cli_http_connect(a, &h, &err) < 0 || fetch_edits(&h, true, &s, &err) < 0)
+        return cli_fail("%s", err.text);
+    for (size_t i = 0; i < s.n; i++) {
+        if (!is_below(s.v[i], a->args[0]) || !has_flag(s.v[i], "needs_confirmation") ||
+            json_view_text(s.v[i], "file").n == 0)
+            continue;
+        n++;
+        if (confirm_one(&h, s.v[i], &err) < 0)
+            status = cli_fail("cannot confirm %s: %s", setting_of(s.v[i]), err.text);
+    }
+    return n > 0 ? status
+                 : cli_fail("no edit of %s can be confirmed; the user must be defined in the "
+                            "files, and \"tocsinctl edit list --dormant\" must list the edit",
+                            a->args[0]);
+}
+
 /* ---- commands ---- */
 
 static const struct cli_option filters[] = {
@@ -442,8 +478,8 @@ static const struct cli_command commands[] = {
      .summary = "List the edits that override the configuration files",
      .text = "Lists each edited setting with its author and state. An edit is partial if it\n"
              "names something that was removed from the files, and unusable if the file's\n"
-             "value applies instead. It is dormant if its object does not exist or editing\n"
-             "is off.\n\n" HELP_SELECTION "\n\n"
+             "value applies instead. It is dormant if its object does not exist, editing is\n"
+             "off, or it waits for \"edit confirm\".\n\n" HELP_SELECTION "\n\n"
              "Example:\n"
              "  tocsinctl edit list --by alice",
      .sets = {CLI_SET(filters), CLI_SET(cli_http_options)},
@@ -491,6 +527,16 @@ static const struct cli_command commands[] = {
              "  tocsinctl edit move schedule/storage storage-primary",
      .sets = {{cli_http_options, CLI_HTTP_CONNECTION_OPTIONS_N}},
      .run = run_move},
+    {.name = "edit confirm",
+     .args = "SELECTION",
+     .summary = "Apply the edits of a user who has returned",
+     .text = "If a user was absent from the files for an hour, their edits stay dormant,\n"
+             "because the name may now belong to someone else. If it is the same person,\n"
+             "run this command as an admin of the root team.\n\n" HELP_SELECTION "\n\n"
+             "Example:\n"
+             "  tocsinctl edit confirm user/bob",
+     .sets = {{cli_http_options, CLI_HTTP_CONNECTION_OPTIONS_N}},
+     .run = run_confirm},
     {.name = "edit reset",
      .args = "[SELECTION]",
      .summary = "Return edited settings to their values in the files",

@@ -53,7 +53,7 @@ void edit_alarms_free(struct global *g)
 /* Returns the name of the alarm that covers the edit, or "". */
 static struct str alarm_of(const struct global_config *c, const struct applied_edit *e)
 {
-    if (edit_has_lapsed(c, e))
+    if (edit_has_lapsed(c, e) || edit_awaits_confirmation(c, &e->edit))
         return STR(EDIT_UNUSABLE_ALERTNAME);
     return e->state == EDIT_PARTIAL || e->file_changed ? STR(EDIT_CONFLICT_ALERTNAME) : STR_EMPTY;
 }

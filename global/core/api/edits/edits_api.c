@@ -66,16 +66,17 @@ void edit_get(struct global *g, const struct engine_request *r, struct out *out)
 }
 
 /* Resetting a dormant edit changes no setting, so it needs no check. */
-static edit_check *check_for(const struct global_config *c, struct edit_key key)
+static edit_check *check_for(const struct global_config *c, const struct edit_change *change)
 {
-    const struct applied_edit *e = config_find_edit(c, key);
+    const struct applied_edit *e = config_find_edit(c, change->key);
 
-    return e != NULL && e->state == EDIT_DORMANT ? NULL : checks[key.kind];
+    return change->value.n == 0 && e != NULL && e->state == EDIT_DORMANT ? NULL
+                                                                         : checks[change->key.kind];
 }
 
 static void try_change(struct global *g, struct edit_attempt *attempt, struct out *out)
 {
-    edit_check *check = check_for(node_config(g), attempt->change.key);
+    edit_check *check = check_for(node_config(g), &attempt->change);
     struct edit_draft draft;
     struct err err;
     int status = edit_draft_prepare(g, attempt, false, out_arena(out), &draft, &err);

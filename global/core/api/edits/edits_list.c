@@ -64,6 +64,7 @@ static void add_edit(struct json_writer *w, const struct global *g,
     JSON_PUT(w, KV_HEX("file_hash", e->file_hash),
              KV_HEX("value_hash", edit_hash(e->key, e->value)));
     json_put_nonempty(w, "file_layers", e->file_layers);
+    json_put_flag(w, "needs_confirmation", e->needs_confirmation);
     json_put_flag(w, "redundant", is_redundant(g, applied, a));
     if (edit_contact_key(e->key).n > 0 && !with_contacts && !str_eq_c(e->value, "null")) {
         json_put_bool(w, "hidden", true);

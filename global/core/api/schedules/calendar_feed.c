@@ -14,6 +14,7 @@
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
 #include "global/core/incidents/paging/ack_links.h"
+#include "global/core/oncall/edit_store/departure_records.h"
 #include "global/core/oncall/ics.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_shifts.h"
@@ -40,7 +41,10 @@ static void make_key(const struct global *g, struct subject subject, char ret[KE
     struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name;
     struct str text =
         subject.schedule != NULL ? subject.schedule->calendar : subject.person->calendar;
+    uint64_t departures = subject.schedule != NULL ? 0 : departure_count(g, name, a);
 
+    if (departures > 0) /* A name cannot contain a slash. */
+        name = arena_fmt(a, STR_FMT "/%lu", STR_ARG(name), departures);
     hmac_sha256(node_config(g)->secret,
                 arena_fmt(a, "calendar\n%s\n" STR_FMT "\n" STR_FMT,
                           subject.schedule != NULL ? "schedule" : "user", STR_ARG(name),

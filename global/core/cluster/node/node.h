@@ -131,6 +131,7 @@ struct node_modules {
     struct oncall_gaps *oncall_gaps;
     struct file_alarms *file_alarms;
     struct edit_alarms *edit_alarms;
+    struct departed_users *departed_users;
     struct safety_net *safety_net;
     struct missed_alerts *missed_alerts;
     struct self_check *self_check;

@@ -26,6 +26,12 @@ bool edit_is_orphaned(const struct global_config *c, struct edit_key key)
            !config_has_object(c, key.kind, key.name);
 }
 
+bool edit_awaits_confirmation(const struct global_config *c, const struct edit *e)
+{
+    return e->needs_confirmation && config_allows_editing(c, e->key.kind) &&
+           config_has_object(c, e->key.kind, e->key.name);
+}
+
 bool edit_has_lapsed(const struct global_config *c, const struct applied_edit *e)
 {
     return e->state == EDIT_UNUSABLE || edit_is_orphaned(c, e->edit.key);
@@ -115,6 +121,9 @@ struct str edit_describe_conflict(const struct global_config *c, const struct ap
     if (edit_is_orphaned(c, key))
         buf_add_fmt(&b, " If it was renamed, run \"tocsinctl edit move %s/%s NEW_NAME\".",
                     edit_kind_name(key.kind), key.name.p);
+    if (edit_awaits_confirmation(c, &e->edit))
+        buf_add_fmt(&b, " If it is the same person, run \"tocsinctl edit confirm user/%s\".",
+                    key.name.p);
     if (e->file_changed && e->state != EDIT_UNUSABLE) {
         struct names edited = people_in(c, key, a), in_file = people_in(config_of_files(c), key, a);
 

@@ -7,6 +7,8 @@
 struct str edit_key_phrase(struct edit_key key, struct arena *a);
 /* Returns whether the edit's schedule or team has been removed or renamed, while editing is on. */
 bool edit_is_orphaned(const struct global_config *c, struct edit_key key);
+/* Returns whether the edit would apply if someone confirmed it. */
+bool edit_awaits_confirmation(const struct global_config *c, const struct edit *e);
 /* Returns whether the edit is unusable or orphaned, so that outdated values may apply instead. */
 bool edit_has_lapsed(const struct global_config *c, const struct applied_edit *e);
 /* Returns sentences about the edit's problem and about a changed file, with the people whom the

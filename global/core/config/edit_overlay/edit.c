@@ -79,7 +79,8 @@ bool edit_from_api(const struct json_view *item, struct arena *a, struct edit *r
     *ret = (struct edit){.author = json_view_text(json_view_find(item, STR("edit")), "author")};
     if (JSON_GET(item, NULL, INTO_HEX("file_hash", &ret->file_hash),
                  INTO_HEX("value_hash", &ret->hidden_hash), INTO("hidden", &ret->is_hidden),
-                 INTO("file_layers", &ret->file_layers)) < 0)
+                 INTO("file_layers", &ret->file_layers),
+                 INTO("needs_confirmation", &ret->needs_confirmation)) < 0)
         return false;
     ret->value = ret->is_hidden ? arena_fmt(a, "\"hidden:%s\"", key.p)
                                 : written_value_text(json_view_find(item, STR("value")), a);

@@ -23,6 +23,8 @@ struct edit {
     int64_t wall_ms;
     uint64_t file_hash;     /* The edit_hash of the file's value when the edit was saved. */
     struct str file_layers; /* For a schedule, that value as JSON. Empty if it is unknown. */
+    /* The user has left since, so the edit may belong to another person of the same name. */
+    bool needs_confirmation;
     /* The API has withheld the value, which has this edit_hash. */
     bool is_hidden;
     uint64_t hidden_hash;

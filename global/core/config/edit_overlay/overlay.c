@@ -116,6 +116,9 @@ static void apply(struct global_config *c, struct applied_edit *e, int64_t wall_
             arena_fmt(c->arena, "editing.%ss is off in global.yml", edit_kind_name(key.kind));
     } else if (!config_has_object(c, key.kind, key.name)) {
         e->problem = arena_fmt(c->arena, "the %s is not defined", edit_kind_name(key.kind));
+    } else if (e->edit.needs_confirmation) {
+        e->problem = STR(
+            "the user was absent from the files for an hour, and may now be a different person");
     } else {
         substitute(c, e, wall_ms, zones, scratch);
         e->file_changed =

@@ -11,7 +11,8 @@ enum edit_state {
     EDIT_ACTIVE,
     EDIT_PARTIAL,  /* The edit applies without the names that the files no longer define. */
     EDIT_UNUSABLE, /* Nothing usable remains, so the file's value applies. */
-    EDIT_DORMANT,  /* The object does not exist, or editing is off for its kind. */
+    /* The object does not exist, editing is off for its kind, or the edit needs confirmation. */
+    EDIT_DORMANT,
     EDIT_STATES
 };
 

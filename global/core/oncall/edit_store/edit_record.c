@@ -16,6 +16,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct edit_record, "wall_ms", edit.wall_ms),
     JSON_FIELD_HEX(struct edit_record, "file_hash", edit.file_hash),
     JSON_FIELD(struct edit_record, "file_layers", edit.file_layers, .optional = true),
+    JSON_FIELD(struct edit_record, "needs_confirmation", edit.needs_confirmation, .optional = true),
     JSON_FIELD(struct edit_record, "subject", subject, .optional = true),
 };
 

@@ -137,6 +137,8 @@ static void note_loser(struct global *g, const struct edit_record *loser,
 
     if (edit_record_descends(winner, loser) || edit_table_find(g, r.key) != NULL)
         return;
+    if (loser->edit.needs_confirmation) /* It repeats an earlier edit, which the winner follows. */
+        return;
     /* The author has repeated the request at another node. */
     if (str_eq(loser->edit.author, winner->edit.author) &&
         str_eq(loser->edit.value, winner->edit.value))

@@ -3,7 +3,9 @@
 
 #include "common/base/rand.h"
 #include "global/core/config/edit_overlay/overlay.h"
+#include "global/core/health/departed_users.h"
 #include "global/core/incidents/record/system_alert.h"
+#include "global/core/oncall/edit_store/departure_records.h"
 #include "global/core/oncall/edit_store/edit_sync.h"
 #include "global/core/oncall/edit_store/edit_table.h"
 
@@ -192,6 +194,78 @@ static void a_restored_node_without_peers_pages_after_ten_seconds(void **state U
     net_run(MS_PER_MIN);
     for (int i = 0; i < NODES; i++)
         assert_false(has_alarm(&net.nodes[i], "TocsinEditsNotSynchronized"));
+}
+
+/* ---- users who leave ---- */
+
+#define FULL_NAME "user/cat/full_name"
+#define WITH_CAT files[0]
+#define WITHOUT_CAT files[1]
+
+static void load_everywhere(const char *text, int64_t then_ms)
+{
+    for (int i = 0; i < NODES; i++)
+        load_file(&net.nodes[i], text);
+    net_run(then_ms);
+}
+
+static void edit_cat(void)
+{
+    uint64_t request = save(g1, "ann", FULL_NAME, "{\"value\":\"Old Cat\"}");
+
+    net_run(MS_PER_S);
+    assert_int_equal(world_status(g1, request), 200);
+}
+
+static void assert_cat_has_left(bool has_left)
+{
+    for (struct world *w = net.nodes; w < net.nodes + NODES; w++) {
+        assert_string_equal(value_at(w, FULL_NAME), has_left ? "null" : "\"Old Cat\"");
+        assert_int_equal(departure_count(world_global(w), STR("cat"), arena) > 0, has_left);
+        assert_int_equal(has_alarm(w, "TocsinEditUnusable"), has_left);
+    }
+}
+
+static void an_edit_waits_for_confirmation_after_an_hour_of_absence(void **state UNUSED)
+{
+    edit_cat();
+    load_everywhere(WITHOUT_CAT, DEPARTURE_MS / 2);
+    for (int i = 0; i < NODES; i++) /* A restart does not start the hour again. */
+        net_restart(i, false);
+    net_run(DEPARTURE_MS / 2 + MS_PER_S);
+    load_everywhere(WITH_CAT, MS_PER_S);
+    rows_drop(&g3->disk);
+    net_restart(2, false);
+    net_run(MS_PER_MIN);
+    assert_cat_has_left(true);
+    assert_int_equal(delivered("/ann", "was replaced"), 0);
+    edit_cat();
+    net_run(MS_PER_MIN);
+    for (struct world *w = net.nodes; w < net.nodes + NODES; w++) {
+        assert_contains(value_at(w, FULL_NAME), "Old Cat");
+        assert_false(has_alarm(w, "TocsinEditUnusable"));
+    }
+}
+
+static void shorter_absences_change_nothing(void **state UNUSED)
+{
+    edit_cat();
+    for (int n = 0; n < 2; n++) {
+        load_everywhere(WITHOUT_CAT, DEPARTURE_MS - MS_PER_S);
+        load_everywhere(WITH_CAT, MS_PER_MIN);
+    }
+    assert_cat_has_left(false);
+}
+
+static void outdated_files_on_one_node_are_no_departure(void **state UNUSED)
+{
+    edit_cat();
+    load_file(g3, WITHOUT_CAT);
+    net_run(DEPARTURE_MS + 5 * MS_PER_MIN);
+    net_restart(2, false);
+    net_run(5 * MS_PER_MIN);
+    load_everywhere(WITH_CAT, MS_PER_MIN);
+    assert_cat_has_left(false);
 }
 
 /* ---- random faults ---- */
@@ -398,6 +472,9 @@ int main(void)
         TEST(stored_edits_apply_without_peers_and_with_a_new_secret),
         TEST(an_empty_node_synchronizes_before_it_pages_or_saves),
         TEST(a_restored_node_without_peers_pages_after_ten_seconds),
+        TEST(an_edit_waits_for_confirmation_after_an_hour_of_absence),
+        TEST(shorter_absences_change_nothing),
+        TEST(outdated_files_on_one_node_are_no_departure),
         cmocka_unit_test(nodes_agree_and_lose_no_confirmed_edit_silently),
     };
 
