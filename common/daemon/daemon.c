@@ -448,6 +448,8 @@ static void start_engine(struct daemon *d)
     in.start.fresh = d->opening.fresh;
     in.start.clean = d->opening.clean;
     in.start.regressed = d->opening.regressed;
+    in.start.lost_data =
+        d->opening.restored ? d->opening.damaged || d->opening.bad_rows > 0 : d->opening.regressed;
     rand_seed(&r, entropy_seed());
     rand_uuid(&r, in.start.uuid);
     (void)snprintf(in.start.boot, sizeof(in.start.boot), "%016lx", rand_u64(&r));

@@ -245,6 +245,8 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
         file_alarms_on_config(g, NULL, out);
         stored_versions_put(STR_EMPTY, g->context.config->stored_versions, out);
     }
+    if (start->lost_data)
+        incident_on_data_loss(g, out);
     job_heartbeats_start(g);
     global_cluster_start(g, start, out);
     record_config(g, "start", out);

@@ -118,7 +118,7 @@ static int write_mark(const struct restore_state *r, const char *directory, stru
     mark.seq = r->manifest.seq > mark.seq ? r->manifest.seq : mark.seq;
     memcpy(mark.store_id, r->manifest.id, sizeof(mark.store_id));
     mark.clean = false;
-    mark.missing = true;
+    mark.missing = mark.restored = true;
     hwm_open(&hwm, path, &ignored, &found);
     rc = hwm_write(&hwm, &mark);
     hwm_close(&hwm);

@@ -163,6 +163,8 @@ struct engine_start {
     /* True if committed rows are missing, or the database was set aside as damaged or restored from
      * a backup. */
     bool regressed;
+    bool
+        lost_data; /* True if `regressed` has another cause than the restore of an intact backup. */
     char uuid[37]; /* New random UUID, for an engine that needs an ID at its first start. */
     char boot[17]; /* 16 random hex digits that identify this run of the process. */
 };

@@ -11,8 +11,9 @@
 struct hwm_mark {
     uint8_t store_id[STORE_ID_BYTES]; /* ID of the database that the mark belongs to. */
     uint64_t seq;                     /* Sequence number of the last committed operation. */
-    bool clean;   /* True if the store was closed cleanly after that operation. */
-    bool missing; /* True if rows were lost and the store's owner has not yet handled the loss. */
+    bool clean;    /* True if the store was closed cleanly after that operation. */
+    bool missing;  /* True if rows were lost and the store's owner has not yet handled the loss. */
+    bool restored; /* True if the database is a backup that no daemon has opened yet. */
 };
 
 struct hwm {

@@ -119,6 +119,7 @@ int store_open(struct store **ret, const struct store_options *options,
         return err_set(err, rc, "%s", local.text);
     }
     opening.regressed = opening.regressed || (found && mark.missing);
+    opening.restored = found && mark.restored;
     /* Never reuse a sequence number, even if the database has lost commits. */
     s->seq = s->db.seq > mark.seq ? s->db.seq : mark.seq;
     s->durable_seq = s->db.seq;

@@ -112,6 +112,7 @@ struct store_opening {
      * increment its epoch with the first rows that it writes. Until then, every start sets this
      * flag again. */
     bool regressed;
+    bool restored; /* True at the first start after "tocsinctl restore". It implies `regressed`. */
     /* True if the database was corrupt. It was renamed to `set_aside`, and its readable rows were
      * salvaged. */
     bool damaged;

@@ -19,6 +19,7 @@
 
 #define OPT_OUT_ALERTNAME "TocsinContactUnreachable"
 #define STORE_ALERTNAME "TocsinStoreFailing"
+#define DATA_LOST_ALERTNAME "TocsinDataLost"
 /* The edges move paging duty away from a node with failing storage within this time. */
 #define DUTY_MOVE_MS (3 * DUTY_LEASE_MS)
 #define MONITOR_REMOVED "the heartbeat monitor was removed from the configuration"
@@ -331,6 +332,27 @@ static void check_storage(struct global *g, struct out *out)
         (void)incident_update_system(g, key, &alert, STR("store-failing"),
                                      arena_fmt(a, STORE_ALERTNAME " %s", node_name(g)),
                                      "the node can write to its disk again", out);
+}
+
+void incident_on_data_loss(struct global *g, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT(DATA_LOST_ALERTNAME)},
+                        {STR_INIT("node"), str_from(node_name(g))},
+                        {STR_INIT("severity"), STR_INIT("warning")}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(
+            a,
+            "The database of the only global node, %s, has lost data. Edits, overrides and "
+            "silences may be missing, so the wrong people may be paged. Restore the latest "
+            "backup with \"tocsinctl restore\", or enter them again and resolve this incident.",
+            node_name(g))};
+
+    if (node_config(g)->nodes_n <= 1)
+        (void)incident_update_system(
+            g, arena_fmt(a, DATA_LOST_ALERTNAME "\xff%s", node_context(g)->boot), &alert,
+            STR("data-lost"), arena_fmt(a, DATA_LOST_ALERTNAME " %s", node_name(g)), "", out);
 }
 
 /* ---- certificates ---- */

@@ -48,6 +48,10 @@ void incident_on_job_failure(struct global *g, const struct monitor *m, bool is_
 void incident_on_oncall_gap(struct global *g, struct str team, const char *day, const char *date,
                             struct str summary, struct out *out);
 
+/* Opens an incident if the node has no peer from which it could recover its lost data. Only a user
+ * or the restore of a backup ends that incident. */
+void incident_on_data_loss(struct global *g, struct out *out);
+
 /* Updates the incidents for failing storage, expiring certificates and a rejected web configuration
  * after node_context.health has changed. Call it only after the node has started. */
 void incident_on_health(struct global *g, struct out *out);
