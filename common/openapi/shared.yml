@@ -735,6 +735,7 @@ components:
       required: [error]
       properties:
         error: {type: string, description: A message for people. Its wording can change.}
+        detail: {type: string, description: An explanation of the error `not_stored`.}
         url: {type: string, description: The node at which to retry the request.}
     ActionResult:
       type: object

@@ -514,8 +514,8 @@ static int64_t run_federation(struct edge *e, struct now now, struct out *out)
 
     if (now.mono_ms < wake && !e->stopping)
         return wake;
-    e->probe_ends_mono_ms = edge_probe_run(e, e->probe_ends_mono_ms, now, out);
-    wake = min_i64(forward_run(e, now, out), e->probe_ends_mono_ms);
+    wake = edge_probe_run(e, now, out);
+    wake = min_i64(wake, forward_run(e, now, out));
     edge_alarm_uplink(e, now, out);
     /* Standby runs after the uplink, because a paging duty grant sent in this step ends standby. */
     wake = min_i64(wake, standby_run(e, e->standby, now, out));
@@ -640,6 +640,7 @@ static void free_modules(struct edge *e)
     stored_roster_free(e->modules.roster);
     peer_mirrors_free(e->modules.peer_mirrors);
     alert_sharing_free(e->modules.alert_sharing);
+    edge_probe_free(e->modules.probe);
     free(e->modules.snitch);
     free(e->modules.first_alert);
     edge_monitors_free(e->modules.monitors);
@@ -756,6 +757,7 @@ static void new_modules(struct edge *e)
     e->modules.receivers = edge_receivers_new();
     e->modules.monitors = edge_monitors_new();
     e->modules.snitch = edge_snitch_new();
+    e->modules.probe = edge_probe_new();
     e->modules.first_alert = xcalloc(1, sizeof(struct first_alert));
     e->modules.sender_alerts = sender_alerts_new();
     e->modules.alert_sharing = alert_sharing_new();

@@ -63,9 +63,7 @@ static bool post(const struct cli_http *http, const char *body, struct cli_respo
     cli_response_clear(ret);
     if (cli_http_call(http, "POST", API, body, ret, err) < 0)
         return false;
-    if (strcmp(cli_response_error(ret), "not_stored") == 0)
-        (void)err_set(err, -EIO, "the node could not save the incident to its database");
-    else if (ret->status >= 500)
+    if (ret->status >= 500)
         (void)err_set(err, -EIO, "%s (status %ld)", cli_response_error(ret), ret->status);
     return ret->status < 500;
 }

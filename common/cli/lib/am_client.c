@@ -233,8 +233,6 @@ static struct str error_message(const struct cli_response *a)
         return json_str(a->json);
     if (message.n > 0)
         return message;
-    if (a->status == 503 && str_eq_c(am_text_of(a->json, "error"), "not_stored"))
-        return STR("not_stored: the node's database is full or failing");
     if ((a->status == 401 && a->sent_credentials) ||
         (a->status != 401 && a->status != 404 && am_text_of(a->json, "error").n > 0) ||
         str_starts(str_from(a->rejection), STR("authentication failed")))

@@ -660,8 +660,12 @@ int cli_http_call(const struct cli_http *h, const char *method, const char *path
 
 const char *cli_response_error(const struct cli_response *a)
 {
+    struct json_object *detail = json_object_object_get(a->json, "detail");
+
     if (a->status == 401)
         return a->rejection;
+    if (error_field(a) != NULL && json_object_is_type(detail, json_type_string))
+        return cli_text("%s: %s", error_field(a), json_object_get_string(detail));
     if (error_field(a) != NULL)
         return error_field(a);
     switch (a->status) {

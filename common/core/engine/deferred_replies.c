@@ -118,7 +118,7 @@ static void reply_not_stored(struct out *out, uint64_t request_id)
         .content_type = "application/json",
         .headers = {{.name = "Retry-After", .value = STR_INIT("5")}},
         .body = STR("{\"error\":\"not_stored\",\"detail\":\"the request was processed but not "
-                    "saved because the database is full or failing\"}"),
+                    "saved because the node's disk is full or failing\"}"),
     };
 
     out_reply(out, &r);

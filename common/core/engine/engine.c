@@ -136,6 +136,14 @@ void out_reply_error(struct out *out, uint64_t request_id, int status, const cha
     buf_clear(&b);
 }
 
+void out_reply_not_stored(struct out *out, uint64_t request_id)
+{
+    out_reply_json(out, request_id, 503,
+                   STR("{\"error\":\"not_stored\",\"detail\":\"the change was not saved because "
+                       "the node's disk is full or failing; "
+                       "use another node, or free up disk space\"}"));
+}
+
 size_t out_take_replies(struct out *out, uint64_t first_id, const struct engine_reply **ret)
 {
     struct engine_reply *removed =

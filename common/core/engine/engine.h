@@ -449,6 +449,9 @@ void out_reply_json(struct out *out, uint64_t request_id, int status, struct str
 void out_reply_error(struct out *out, uint64_t request_id, int status, const char *fmt, ...)
     PRINTF_LIKE(4, 5);
 
+/* Replies with 503 `not_stored` to a change that was rejected because the database is failing. */
+void out_reply_not_stored(struct out *out, uint64_t request_id);
+
 /* Removes the replies whose request ID is at least first_id from the output, so that the engine can
  * process them itself, for example for requests that it made internally. Returns their number. *ret
  * is allocated in the arena. */

@@ -151,7 +151,7 @@ static void add_storage(struct findings *f, const char *node, const struct engin
     if (h->store_failing)
         findings_add(f, CHECK_STORAGE, CHECK_CRITICAL,
                      "Free disk space or repair the disk, and see the node's log.",
-                     "The database of %s cannot be written.", node);
+                     "The disk of %s is full or failing, so its database cannot be written.", node);
     if (h->disk_is_low)
         findings_add(f, CHECK_STORAGE, CHECK_WARNING,
                      "Free space on the file system of --storage.path. The node needs 256 MiB "

@@ -22,7 +22,10 @@ let request = { user: "" };
  */
 export async function requestTestPage(path, body) {
   const response = await send(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }, timeoutSignal(TEST_TIMEOUT_MS));
-  if (!response.ok) throw new ApiError(response.status, (await response.json().catch(() => ({}))).error || `HTTP ${response.status}`);
+  if (!response.ok) {
+    const answer = await response.json().catch(() => ({}));
+    throw new ApiError(response.status, answer.detail || answer.error || `HTTP ${response.status}`);
+  }
   return (await response.json()).results;
 }
 

@@ -46,7 +46,7 @@ async function sendBatch(batch) {
   const response = await send("api/v1/incidents/acts", { method: "POST", headers: { "Content-Type": "application/json" },
     body: JSON.stringify({ act: "ack", team, only: batch.map(i => i.id), most: BATCH_SIZE }) }, timeoutSignal(BATCH_TIMEOUT_MS));
   const body = await response.json().catch(() => ({}));
-  if (!body.incidents) throw new ApiError(response.status, body.error || `HTTP ${response.status}`);
+  if (!body.incidents) throw new ApiError(response.status, body.detail || body.error || `HTTP ${response.status}`);
   return body.incidents;
 }
 
@@ -94,7 +94,7 @@ async function acknowledge(query, shown) {
     });
     for (const incident of batch) {
       const response = responses.find(r => r.id === incident.id);
-      if (!response || response.status >= 400) result.failures.push({ title: incident.title, reason: response?.answer.error || missing });
+      if (!response || response.status >= 400) result.failures.push({ title: incident.title, reason: response?.answer.detail || response?.answer.error || missing });
       else if (response.answer.effective === false) result.unconfirmed++;
     }
   }

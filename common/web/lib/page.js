@@ -167,6 +167,6 @@ export async function callApi(path, body, method = body === undefined ? "GET" : 
     body !== undefined || linkKey() ? timeoutSignal(TIMEOUT_MS) : undefined);
   const result = await response.text().then(parseJson).catch(() => ({}));
   if (response.status === 401 && !result.error) throw new ApiError(401, "Authentication failed. Log in with a valid username and password.");
-  if (!response.ok) throw new ApiError(response.status, result.error || result.message || (typeof result === "string" && result) || `HTTP ${response.status}`);
+  if (!response.ok) throw new ApiError(response.status, result.detail || result.error || result.message || (typeof result === "string" && result) || `HTTP ${response.status}`);
   return result;
 }

@@ -7,6 +7,7 @@
 #include "common/core/monitoring/receiver_report.h"
 #include "common/core/roster/address_hashes.h"
 #include "edge/core/alerts/sender_clocks.h"
+#include "edge/core/alerts/store_backlog.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/other_sites.h"
@@ -30,6 +31,13 @@
 #define PROBE_LIFETIME_MS (5 * MS_PER_S)
 #define LOGINS_BYTES_MAX KIB(64)
 #define REPORTED_RECEIVERS_MAX 100
+
+struct edge_probe {
+    int64_t ends_mono_ms; /* When the latest probe is withdrawn. */
+    /* The request of a probe that reports a working database, or NULL. The probe's own write can be
+     * the first one to fail, and the probe is then replaced. */
+    char *request;
+};
 
 static void check_outages(const struct edge *e, const char *node, const struct outages *all,
                           bool pages, struct now now, struct findings *f)
@@ -189,6 +197,7 @@ static struct str report(struct edge *e, struct str request, struct now now, str
                   STR_ARG(edge_options(e)->node))
             .p;
     struct str logins = edge_health(e)->logins.names;
+    struct engine_health health = *edge_health(e);
     struct findings f = {.arena = a};
     struct json_writer *w = json_start(a);
 
@@ -206,7 +215,8 @@ static struct str report(struct edge *e, struct str request, struct now now, str
         findings_add(&f, CHECK_STORAGE, CHECK_CRITICAL,
                      "Reconnect the edge to all global nodes, or increase the size of its spool.",
                      "The spool of %s is full, so it rejects new critical alerts.", node);
-    findings_add_health(&f, node, edge_health(e), now.wall_ms, w);
+    health.store_failing |= edge_store_is_failing(e);
+    findings_add_health(&f, node, &health, now.wall_ms, w);
     check_credentials(e, now, &f, w);
     check_standby(e, node, now, &f, w);
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
@@ -223,16 +233,32 @@ static struct str report(struct edge *e, struct str request, struct now now, str
     return json_finish(w);
 }
 
-int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, struct out *out)
+struct edge_probe *edge_probe_new(void)
 {
+    return xcalloc(1, sizeof(struct edge_probe));
+}
+
+void edge_probe_free(struct edge_probe *p)
+{
+    if (p != NULL)
+        free(p->request);
+    free(p);
+}
+
+int64_t edge_probe_run(struct edge *e, struct now now, struct out *out)
+{
+    struct edge_probe *p = edge_modules(e)->probe;
     struct spool *spool = uplink_spool(edge_uplink(e));
     struct str request = uplink_take_probe_request(edge_uplink(e), out_arena(out));
-    bool wanted = request.n > 0;
 
-    if (!wanted && now.mono_ms < ends_mono_ms)
-        return ends_mono_ms;
+    if (request.n == 0 && p->request != NULL && edge_store_is_failing(e))
+        request = arena_str(out_arena(out), str_from(p->request));
+    if (request.n == 0 && now.mono_ms < p->ends_mono_ms)
+        return p->ends_mono_ms;
     spool_withdraw_probe(spool, PROBE_FP, out);
-    if (!wanted)
+    free(p->request);
+    *p = (struct edge_probe){.ends_mono_ms = TIME_NEVER};
+    if (request.n == 0)
         return TIME_NEVER;
     (void)spool_append(spool,
                        &(struct spool_change){.kind = SPOOL_PROBE,
@@ -240,5 +266,7 @@ int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, str
                                               .reason = "probe",
                                               .report = report(e, request, now, out_arena(out))},
                        now, out);
-    return now.mono_ms + PROBE_LIFETIME_MS;
+    p->request = edge_store_is_failing(e) ? NULL : xstrndup(request.p, request.n);
+    p->ends_mono_ms = now.mono_ms + PROBE_LIFETIME_MS;
+    return p->ends_mono_ms;
 }

@@ -10,7 +10,10 @@
 struct edge;
 struct out;
 
-/* Appends a probe if a global node has asked for one. Withdraws the previous probe at
- * `ends_mono_ms`, so that it cannot raise the alarm for rows that wait too long. Returns the new
- * value of that time, which must be 0 at startup. */
-int64_t edge_probe_run(struct edge *e, int64_t ends_mono_ms, struct now now, struct out *out);
+struct edge_probe *edge_probe_new(void);
+void edge_probe_free(struct edge_probe *p);
+
+/* Appends a probe if a global node has asked for one. Withdraws the previous probe after a few
+ * seconds, so that it cannot raise the alarm for rows that wait too long. Returns the next wake-up
+ * time. */
+int64_t edge_probe_run(struct edge *e, struct now now, struct out *out);

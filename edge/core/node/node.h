@@ -81,6 +81,7 @@ struct edge_modules {
     struct edge_receivers *receivers;
     struct edge_monitors *monitors;
     struct edge_snitch *snitch;
+    struct edge_probe *probe;
     struct edge_retest *retest;
     struct text_replies *text_replies;
     struct first_alert *first_alert;

@@ -22,7 +22,6 @@ struct edge {
     struct engine_health health;
     int64_t wake_mono_ms; /* the wake-up time that the previous step requested */
     int64_t sweep_nflog_mono_ms, sweep_alerts_mono_ms; /* when the next sweeps are due */
-    int64_t probe_ends_mono_ms;                        /* See edge_probe_run. */
     struct edge_counts count;
 
     /* Shared objects. */

@@ -7,6 +7,9 @@
 
 /* Delay before the next poll, if a poll returned immediately with nothing new. */
 #define POLL_PAUSE_MS MS_PER_S
+/* The pause before mirrors that could not be stored are polled again. A request for a probe arrives
+ * in a poll's response, so the pause must be well below the 2 s for which a node awaits a probe. */
+#define UNSTORED_PAUSE_MS 500
 /* Each commit rewrites partly filled database pages, so in an alert storm the responses of all
  * nodes share one commit. */
 #define STORM_MIRRORS 16
@@ -106,7 +109,7 @@ static void confirm_when_stored(struct uplink *u, struct uplink_node *n, struct 
         n->poll_txn = u->mirrors_txn;
     } else if (u->rows_lost) {
         /* The mirrors may not be stored, so poll again later without confirming them. */
-        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now);
+        channel_hold(&n->channels[CHANNEL_POLL], UNSTORED_PAUSE_MS, now);
     } else {
         n->poll_epoch = n->poll_pending_epoch;
         n->poll_since = n->poll_pending_since;
@@ -170,7 +173,7 @@ void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result,
         n->poll_since = n->poll_pending_since;
     } else {
         /* The mirrors were not stored, so poll again later without confirming them. */
-        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now);
+        channel_hold(&n->channels[CHANNEL_POLL], UNSTORED_PAUSE_MS, now);
     }
 }
 

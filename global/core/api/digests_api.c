@@ -66,7 +66,7 @@ static void answer(struct global *g UNUSED, uint64_t request_id, const struct ac
     struct json_writer *w;
 
     if (outcome == WRITE_NOT_STORED) {
-        pending_write_reject(request_id, out);
+        out_reply_not_stored(out, request_id);
         return;
     }
     w = response_begin(out);

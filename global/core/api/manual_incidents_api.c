@@ -22,7 +22,7 @@ static void answer(struct global *g, uint64_t request_id, const struct incident 
     struct json_writer *w;
 
     if (outcome == WRITE_NOT_STORED || i == NULL) {
-        pending_write_reject(request_id, out);
+        out_reply_not_stored(out, request_id);
         return;
     }
     w = response_begin(out);

@@ -101,7 +101,7 @@ static bool check_state(const struct edge *e, const struct standby_verb *verb,
                         "the global tier has not confirmed that all global nodes and all edges of "
                         "this site support snoozing; acknowledge the incident instead");
     else if (edge_store_is_failing(e))
-        out_reply_error(out, r->id, 503, "not_stored");
+        out_reply_not_stored(out, r->id);
     else
         return true;
     return false;

@@ -101,7 +101,7 @@ static void on_acks_settled(struct global *g UNUSED, uint64_t request_id,
                             struct out *out)
 {
     if (outcome == WRITE_NOT_STORED)
-        pending_write_reject(request_id, out);
+        out_reply_not_stored(out, request_id);
     else
         out_reply_json(out, request_id, outcome == WRITE_CONFIRMED ? 200 : 202, STR("{}"));
 }

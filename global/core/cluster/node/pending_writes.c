@@ -32,17 +32,12 @@ void pending_writes_free(struct global *g)
     free(node_modules(g)->pending_writes);
 }
 
-void pending_write_reject(uint64_t request_id, struct out *out)
-{
-    out_reply_error(out, request_id, 503, "not_stored");
-}
-
 bool pending_write_may_begin(struct global *g, const struct engine_request *r, struct out *out)
 {
     if (!node_context(g)->failing)
         return true;
     (void)global_txn(g, out); /* This probes the database, so that a retry can succeed. */
-    pending_write_reject(r->id, out);
+    out_reply_not_stored(out, r->id);
     return false;
 }
 

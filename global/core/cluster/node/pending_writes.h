@@ -54,8 +54,6 @@ void pending_writes_free(struct global *g);
 /* Returns whether a change can be accepted. While the database is failing, it answers the request
  * with 503 and returns false. */
 bool pending_write_may_begin(struct global *g, const struct engine_request *r, struct out *out);
-/* Sends the 503 response for WRITE_NOT_STORED. */
-void pending_write_reject(uint64_t request_id, struct out *out);
 
 /* Appends an entry and takes ownership of it. It must have been allocated with xcalloc. */
 void pending_write_add(struct global *g, struct pending_write *w);

@@ -12,6 +12,7 @@ struct sighting {
     size_t node; /* An index into answer.reports, or SIZE_MAX for an edge that is only expected. */
     unsigned contact;
     bool duty, built, no_alerts;
+    bool rejected; /* The probe is late because that node cannot store the edge's batches. */
     uint64_t monitors;
     int64_t quiet_ms, latency_ms, ahead_ms;
     const struct json_view *probe;
@@ -80,12 +81,12 @@ void answer_read_edges(struct answer *t, struct str expected)
             struct sighting s = {STR_EMPTY, STR_EMPTY, STR_EMPTY,
                                  STR_EMPTY, i,         .quiet_ms = TIME_NEVER};
 
-            if (JSON_GET(it, NULL, INTO("site", &s.site), INTO("group", &s.group),
-                         INTO("name", &s.name), INTO("holder", &s.holder),
-                         INTO("contact", &s.contact), INTO("duty", &s.duty),
-                         INTO("quiet_ms", &s.quiet_ms), INTO("latency_ms", &s.latency_ms),
-                         INTO("ahead_ms", &s.ahead_ms), INTO("standby_url", &s.standby_url),
-                         INTO_OBJECT("probe", &s.probe)) == 0 &&
+            if (JSON_GET(
+                    it, NULL, INTO("site", &s.site), INTO("group", &s.group), INTO("name", &s.name),
+                    INTO("holder", &s.holder), INTO("contact", &s.contact), INTO("duty", &s.duty),
+                    INTO("rejected", &s.rejected), INTO("quiet_ms", &s.quiet_ms),
+                    INTO("latency_ms", &s.latency_ms), INTO("ahead_ms", &s.ahead_ms),
+                    INTO("standby_url", &s.standby_url), INTO_OBJECT("probe", &s.probe)) == 0 &&
                 JSON_GET(s.probe, NULL, INTO("built", &s.built), INTO("no_alerts", &s.no_alerts),
                          INTO("monitors", &s.monitors)) == 0 &&
                 s.contact <= EDGE_PROBED)
@@ -162,7 +163,7 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
                       id)
                 .p,
             "Edge %s is not responding. %s", id, last_contact(t, s));
-    else if (s->contact == EDGE_SLOW)
+    else if (s->contact == EDGE_SLOW && !s->rejected)
         findings_add(&t->f, CHECK_PROBE, CHECK_WARNING,
                      "Check the latency of the edge's disk and network.",
                      "Edge %s is connected, but its probe did not arrive within 2s.", id);

@@ -323,6 +323,8 @@ static void write_edge(const struct global *g, const struct stream *s, struct js
     JSON_PUT(w, KV("site", s->site->name), KV("group", s->group), KV("name", s->node),
              KV("contact", (unsigned)contact), kv_bool("duty", duty_allows_send(g, s)),
              KV("holder", duty_reported_lately(g, s) ? s->holder : ""));
+    if (contact == EDGE_SLOW && node_context(g)->failing)
+        json_put_bool(w, "rejected", true);
     json_put_nonempty(w, "standby_url", str_from(s->standby_url));
     if (is_heard)
         json_put_i64(w, "quiet_ms", node_now(g).mono_ms - s->direct_mono_ms);
@@ -375,9 +377,11 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
 {
     const struct global_config *c = node_config(g);
     const char *node = own_name(g, f->arena);
+    struct engine_health health = node_context(g)->health;
 
-    findings_add_health(f, node, &node_context(g)->health, node_now(g).wall_ms, w);
-    if (node_modules(g)->self_check->unstored != NULL && !node_context(g)->health.store_failing)
+    health.store_failing |= node_context(g)->failing; /* A probe can be the first write to fail. */
+    findings_add_health(f, node, &health, node_now(g).wall_ms, w);
+    if (node_modules(g)->self_check->unstored != NULL && !health.store_failing)
         findings_add(f, CHECK_STORAGE, CHECK_WARNING, "Check the latency of the node's disk.",
                      "The database of %s is slow, which delays pages.", node);
     if (firing >= node_context(g)->limits.reports_max)

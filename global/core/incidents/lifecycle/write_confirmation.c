@@ -106,7 +106,7 @@ static void answer_json(struct global *g, const struct pending_write *write,
     struct json_writer *json;
 
     if (outcome == WRITE_NOT_STORED) {
-        pending_write_reject(write->request_id, out);
+        out_reply_not_stored(out, write->request_id);
         return;
     }
     json = response_begin(out);
@@ -136,7 +136,7 @@ static void answer_resolve(struct global *g, const struct pending_write *write,
     bool cut_off;
 
     if (outcome == WRITE_NOT_STORED) {
-        pending_write_reject(write->request_id, out);
+        out_reply_not_stored(out, write->request_id);
         return;
     }
     json = response_begin(out);
