@@ -24,7 +24,7 @@ static const size_t LONG_BYTES = 64 << 10;
 static const size_t PIECE_BYTES = 8 << 10; /* Approximate size of each piece of a split pattern. */
 /* Limit for the instructions in all pieces, which only counted repetitions can reach. */
 static const size_t INSTRUCTIONS_MAX = 10 * REGEX_BYTES_MAX;
-static const size_t CLASS_BYTES_MAX = 64;  /* Maximum length of a \p{name}. */
+static const size_t CLASS_BYTES_MAX = 64; /* Maximum length of a \p{name}. */
 
 /* Simple patterns are compiled on first use. Compiling takes about 20 us and 2 KiB, and with
  * thousands of silences, most patterns never have to be matched against anything. */

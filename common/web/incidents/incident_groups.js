@@ -37,7 +37,7 @@ function incidentCount(n) {
 /**
  * Acknowledges incidents of one team, and returns the node's response for each incident that it did not skip.
  * @param {Member[]} batch Either triggered incidents, or a single acknowledged incident that has new alerts.
- * @returns {Promise<{id: string, status: number, answer: {error?: string, effective?: boolean}}[]>}
+ * @returns {Promise<{id: string, status: number, answer: {error?: string, detail?: string, effective?: boolean}}[]>}
  */
 async function sendBatch(batch) {
   const { id, team, state } = /** @type {Member} */ (batch[0]);
