@@ -250,6 +250,9 @@ paths:
                   description: >-
                     If the same user repeats the request with the same key and fields, every node returns the existing incident with
                     `created` set to false, even if the incident is resolved.
+                as_cause:
+                  <<: *boolean
+                  description: The Attach dialog sets this. The incident is then acknowledged by its creator, and pages no one.
             example: {title: Checkout is down, team: storage, idempotency_key: ticket-4711}
       responses:
         <<: *rejections
@@ -307,6 +310,12 @@ paths:
       operationId: unacknowledgeIncident
       summary: Remove all acknowledgements
       description: The status is 409 if the incident is not acknowledged, and 503 if the node cannot reach the paging node.
+  /api/v1/incidents/{id}/takeback:
+    post:
+      <<: *action
+      operationId: takeBackIncident
+      summary: Take an incident back from its cause
+      description: Acknowledges the incident and ends its attachment. The status is 409 if the incident is resolved or not attached.
   /api/v1/incidents/{id}/note:
     post:
       <<: *action
@@ -322,8 +331,8 @@ paths:
       operationId: listRelatedIncidents
       summary: List related and attached incidents
       description: >-
-        Lists up to 500 open incidents. These are the incident itself, the incidents that began at its sites within 5 minutes of it,
-        its attached incidents, and their causes.
+        Lists up to 500 open incidents. These are the incident itself, the incidents with a firing alert that began at the same site
+        within 5 minutes of one of its alerts, its attached incidents, their causes, and the causes of other attached alerts at its sites.
       parameters: *incident_id
       responses:
         <<: *rejections
@@ -349,6 +358,8 @@ paths:
                             viewed: {<<: *text, description: Identifies the current alerts in a request to attach the incident.}
                             not_a_cause: {<<: *text, description: Why the incident cannot be a cause.}
                             not_attachable: {<<: *text, description: Why the incident cannot be attached.}
+                            preselected: {<<: *boolean, description: "True if the incident has unanswered alerts, and all of them are related."}
+                            is_cause: {<<: *boolean, description: True if open incidents are attached to this one.}
         304: *not_modified
         404: *error
   /api/v1/incidents/{id}/attach:
@@ -357,7 +368,8 @@ paths:
       operationId: attachIncidents
       summary: Attach incidents to their cause
       description: >-
-        Acknowledges the cause in the path, snoozes the listed incidents, and sends an update. The status is 409 if the incident cannot be
+        Snoozes the listed incidents, sends an update, and acknowledges the cause in the path unless it is already acknowledged. A listed
+        `TocsinOutageAcrossTeams` is only acknowledged. The status is 409 if the incident cannot be
         a cause, if all listed incidents are skipped, or if a global node has not reported that it supports attaching.
       requestBody:
         required: true
@@ -401,8 +413,8 @@ paths:
       operationId: sendUpdate
       summary: Send an update to the people who were paged
       description: >-
-        Adds a note, and sends it to each person and channel that was paged for the incident or for those attached to it. After an update,
-        the next one waits for a minute. The node ignores a duplicate within 30 seconds.
+        Adds a note, and sends it to each person and channel that was paged for the incident or for those attached to it, and to the
+        people who are on call for their teams. After an update, the next one waits for a minute. The node ignores a duplicate within 30 seconds.
       requestBody: {$ref: "#/components/requestBodies/Note"}
   /api/v1/incidents/{id}/escalate:
     post:
@@ -1214,6 +1226,24 @@ paths:
                   node: *text
                   globals: *globals
                   denied: {type: object, properties: {retire: {type: string, description: Why you may not retire a site.}}}
+                  outages:
+                    type: array
+                    description: The open incidents that are the cause of attached incidents. The list can be a second behind.
+                    items:
+                      type: object
+                      required: [id, title, team, opened_at, attached_incidents, sites]
+                      properties:
+                        id: *text
+                        title: *text
+                        team: *text
+                        opened_at: *time
+                        acked_by: {<<: *text, description: The responder.}
+                        attached_incidents: *integer
+                        sites: {<<: *texts, description: "The sites of the attached alerts, without those that were answered long before the outage."}
+                        update: &latest_update
+                          type: object
+                          description: The latest update.
+                          properties: {text: *text, by: *text, at: *time}
                   sites: {type: array, items: {$ref: "#/components/schemas/Site"}}
   /api/v1/sites/{site}:
     delete:
@@ -2097,7 +2127,9 @@ components:
           <<: *inhibitions
           description: Up to 1,000 incidents that this incident inhibits. Absent if the request uses a link key.
         inhibits_left_out: *integer
-        related_incidents: {<<: *integer, description: The number of other teams' open incidents that began at its sites within 5 minutes.}
+        related_incidents: {<<: *integer, description: The number of other teams' open incidents that are related to this one.}
+        open_causes: {<<: *integer, description: The number of other causes that have attached alerts at the incident's sites.}
+        update: *latest_update
         attached_incidents: {<<: *integer, description: The number of open incidents that are attached to this one.}
         acks:
           type: array

@@ -563,7 +563,7 @@ components:
               incidents, and `unack` selects only acknowledged incidents. The actions `ack`, `snooze` and `resolve` skip suppressed incidents.
             required: [act]
             properties:
-              act: {type: string, enum: [ack, snooze, unack, resolve, note, escalate, responders, reassign]}
+              act: {type: string, enum: [ack, snooze, unack, takeback, resolve, note, escalate, responders, reassign]}
               matchers: {<<: *texts, description: Selects the incidents in which a firing alert matches all of these matchers.}
               team: *text
               site: *text
@@ -747,7 +747,7 @@ components:
         url: {<<: *text, description: The URL of `node`.}
         unreachable_node: {<<: *text, description: An unreachable global node that may still be paging for a manual incident.}
         paging: {type: string, description: The users and receivers that the request pages first.}
-        warning: {type: string, description: "Names the silences that no longer apply after a reassignment, or counts the alerts that an answer leaves unacknowledged."}
+        warning: {type: string, description: "Names the silences that no longer apply after a reassignment, or the alerts and the attachment that an answer leaves."}
         cut_off:
           <<: *texts
           description: The sites that have not received the action. If they are on standby, also acknowledge the incident on their edges.
@@ -1015,6 +1015,7 @@ components:
         - {enum: [standby acknowledgement], description: An acknowledgement from standby did not stop the escalation.}
         - {enum: [note, escalated, responder, reassigned, update], description: A user performed this action.}
         - {enum: [attached, detached], description: "A user attached the incident to its cause, or took it back."}
+        - {enum: [released], description: An attachment ended without a page.}
         - {enum: [cause], description: A user attached other incidents to this one.}
     WebhookPayload:
       type: object
@@ -1120,6 +1121,7 @@ components:
         comment: {<<: *text, description: "The comment of that user, if any."}
         detail: {<<: *text, description: "The label values that distinguish the incident from others with the same title, if any."}
         explanation: {<<: *text, description: "A sentence that adds to `reason`, if any. For example, it names the cause of an attached incident."}
+        also_open: {<<: *text, description: "A sentence that names the causes of outages at the same site, if any."}
         suppressed_alerts:
           <<: *integer
           description: >-
@@ -1143,7 +1145,7 @@ components:
                 type: object
                 properties:
                   {incident: *text, event: *text, title: *text, severity: *text, team: *text, dedup_key: *text, detail: *text, explanation: *text,
-                   affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer, unacknowledged_alerts: *integer}
+                   also_open: *text, affected_sites: *texts, suppressed_alerts: *integer, expired_alerts: *integer, unacknowledged_alerts: *integer}
     FirstAlert:
       type: object
       description: The texts of the incident's most important alert. Unacknowledged alerts come first.

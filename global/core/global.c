@@ -59,6 +59,8 @@
 #include "global/core/health/status/self_check.h"
 #include "global/core/health/status/test_page.h"
 #include "global/core/health/system_incidents.h"
+#include "global/core/incidents/causes/open_outages.h"
+#include "global/core/incidents/causes/release.h"
 #include "global/core/incidents/causes/watch.h"
 #include "global/core/incidents/firings/ack_coverage.h"
 #include "global/core/incidents/handover/shift_notices.h"
@@ -603,6 +605,8 @@ static const struct global_events events = {
     .needs_reply_id = page_needs_reply_id,
     .standby_acknowledge = standby_acknowledge,
     .on_incident_review = cause_watch_on_incident,
+    .release_expired_attachment = attachment_release_expired,
+    .other_outages_text = open_outages_text,
     .new_engine = global_new,
 };
 
@@ -645,6 +649,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->retention = retention_new();
     m->owners = owners_new();
     m->cause_watch = cause_watch_new();
+    m->open_outages = open_outages_new();
     m->rosters = rosters_new();
     m->standby_timeline = standby_timeline_new();
     m->job_heartbeats = job_heartbeats_new();
@@ -713,6 +718,7 @@ static void free_modules(struct global *g)
     free(node_modules(g)->standby_timeline);
     free(node_modules(g)->rosters);
     free(node_modules(g)->cause_watch);
+    open_outages_free(node_modules(g)->open_outages);
     free(node_modules(g)->owners);
     free(node_modules(g)->retention);
     free(node_modules(g)->lifecycle);

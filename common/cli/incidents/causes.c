@@ -64,17 +64,24 @@ static int run_related(const struct cli_args *a)
 
 /* ---- attaching ---- */
 
-/* Removes the cause, and the incidents that someone has attached to another cause. */
-static void keep_candidates(struct json_object *list, struct str cause)
+/* Removes the cause, the incidents that someone has attached to another cause, and those that are
+ * not preselected. Returns the number of the last kind. Release 0.7.0 preselects all incidents. */
+static size_t keep_candidates(struct json_object *list, struct str cause, bool keeps_all)
 {
+    size_t unselected = 0;
+
     for (size_t n = am_length(list); n-- > 0;) {
         struct json_object *o = json_object_array_get_idx(list, n);
         struct str attached_to = am_text_of(o, "attached_to");
+        bool is_candidate = !str_starts(am_text_of(o, "id"), cause) &&
+                            (attached_to.n == 0 || str_starts(attached_to, cause));
 
-        if (str_starts(am_text_of(o, "id"), cause) ||
-            (attached_to.n > 0 && !str_starts(attached_to, cause)))
-            (void)json_object_array_del_idx(list, n, 1);
+        if (is_candidate && (keeps_all || am_flag_of(o, "preselected", true)))
+            continue;
+        unselected += is_candidate && am_text_of(o, "not_attachable").n == 0;
+        (void)json_object_array_del_idx(list, n, 1);
     }
+    return unselected;
 }
 
 /* Writes the related incidents after the user has confirmed them. Returns the exit status. */
@@ -90,10 +97,17 @@ static int put_related(struct json_writer *w, const struct cli_http *http, const
         return cli_fail("%s", err.text);
     warn_if_truncated(response.json);
     list = am_list_of(response.json, "incidents");
-    keep_candidates(list, str_from(a->args[0]));
+    size_t unselected = keep_candidates(list, str_from(a->args[0]), cli_on(a, "all"));
+
+    if (unselected > 0)
+        cli_warn("left out %zu related incident%s that %s answered or also page%s for other "
+                 "alerts; see \"tocsinctl incidents related %s\", and use --all or specify the IDs",
+                 unselected, unselected == 1 ? "" : "s", unselected == 1 ? "is" : "are",
+                 unselected == 1 ? "s" : "", a->args[0]);
     if (am_length(list) == 0)
         return cli_fail(
-            "there are no related incidents; specify the IDs of the incidents to attach");
+            "there are no %srelated incidents; specify the IDs of the incidents to attach",
+            unselected > 0 ? "other " : "");
     json_key_array(w, "incidents");
     JSON_EACH (list, it)
         json_add_str(w, am_text_of(it.o, "id"));
@@ -192,6 +206,9 @@ static const struct cli_option attach_options[] = {
      .letter = 'c',
      .value = "TEXT",
      .help = "Text to add to the message for the people who were paged"},
+    {.name = "all",
+     .help = "Without IDs, also attach the related incidents that are answered or have unrelated "
+             "alerts"},
     {.name = "yes", .letter = 'y', .help = "Skip the list and the confirmation prompt"},
 };
 
@@ -200,8 +217,9 @@ static const struct cli_command commands[] = {
         .name = "incidents related",
         .args = "ID",
         .summary = "List the incidents that began together with an incident",
-        .text = "Lists the open incidents that began at the same sites within 5 minutes of the\n"
-                "incident, and its attached incidents.\n\n"
+        .text = "Lists the incidents with firing alerts that began at the same site within\n"
+                "5 minutes of one of the incident's alerts. It also lists the incident's\n"
+                "attached incidents, and the causes of other outages at its sites.\n\n"
                 "Example:\n"
                 "  tocsinctl incidents related 4f1c0a9b",
         .sets = {CLI_SET(cli_http_options)},
@@ -214,8 +232,8 @@ static const struct cli_command commands[] = {
         .text = "Acknowledges the cause, snoozes up to 500 other incidents, and notifies the\n"
                 "people who were paged. An attached incident pages again if it gets a new\n"
                 "alert, or if it is still firing 5 minutes after the cause has resolved.\n\n"
-                "If you specify only the cause, the command lists its related incidents and\n"
-                "asks for confirmation.\n\n"
+                "If you specify only the cause, the command lists the incidents whose\n"
+                "unanswered alerts all began together with it, and asks for confirmation.\n\n"
                 "Examples:\n"
                 "  tocsinctl incidents attach 4f1c0a9b -c \"switch 3 is down\"\n"
                 "  tocsinctl incidents attach 4f1c0a9b 77d2e01c 9be04a31 --for 8h",
@@ -227,9 +245,9 @@ static const struct cli_command commands[] = {
         .args = "ID TEXT",
         .summary = "Send an update to the people who were paged",
         .text = "Adds a note of up to 1,000 bytes to the incident, and sends it to each person\n"
-                "and channel that was paged for the incident or for those attached to it. An\n"
-                "update never makes a phone call. After an update, the next one waits for a\n"
-                "minute.\n\n"
+                "and channel that was paged for the incident or for those attached to it, and\n"
+                "to the people who are on call for their teams. An update never makes a phone\n"
+                "call. After an update, the next one waits for a minute.\n\n"
                 "Example:\n"
                 "  tocsinctl incidents update 4f1c0a9b \"the spare switch is booting\"",
         .sets = {CLI_SET(cli_http_options)},

@@ -482,6 +482,18 @@ static const struct cli_command commands[] = {
         .run = run_action,
     },
     {
+        .name = "incidents takeback",
+        .args = "ID|MATCHER...",
+        .summary = "Take incidents back from their cause",
+        .text = "Acknowledges an attached incident and ends its attachment, so that it does not\n"
+                "page when the cause is resolved. Acknowledging or snoozing alone leaves the\n"
+                "incident attached.\n\n" SELECTION_HELP "\n\n"
+                "Example:\n"
+                "  tocsinctl incidents takeback 77d2e01c -c \"the disk has failed too\"",
+        .sets = {CLI_SET(comment_options), CLI_SET(matching_options), CLI_SET(cli_http_options)},
+        .run = run_action,
+    },
+    {
         .name = "incidents escalate",
         .args = "ID|MATCHER...",
         .summary = "Escalate incidents to the next step immediately",

@@ -93,18 +93,69 @@ void incidents_print(struct json_object *list)
             complete_title_with_subject(it.o);
         else
             complete_title(it.o);
+        if (am_count_of(it.o, "folded_attached") > 0)
+            objects_set_text(it.o, "title",
+                             arena_fmt(cli_arena(), "(+%lu attached) %s",
+                                       am_count_of(it.o, "folded_attached"),
+                                       am_text_of(it.o, "title").p));
         complete_severity(it.o);
     }
     objects_print_table(list, columns, n, "no matching incidents");
 }
 
-static void print_list(struct json_object *response, struct json_object *list)
+/* Returns the listed cause of an attached incident that needs no response, or NULL. */
+static struct json_object *fold_target(struct json_object *by_id, struct json_object *incident)
 {
+    struct json_object *cause =
+        json_object_object_get(by_id, am_text_of(incident, "attached_to").p);
+
+    if (cause == NULL || am_text_of(cause, "attached_to").n > 0 ||
+        str_eq_c(am_text_of(cause, "state"), "resolved"))
+        return NULL;
+    return str_eq_c(am_text_of(incident, "state"), "triggered") ||
+                   am_count_of(incident, "new_alerts") > 0
+               ? NULL
+               : cause;
+}
+
+/* Removes the incidents that are attached to a listed cause, and returns their number. */
+static size_t fold_attached(struct json_object *list)
+{
+    struct json_object *by_id = json_object_new_object();
+    size_t folded = 0;
+
+    JSON_EACH (list, it)
+        (void)json_object_object_add(by_id, am_text_of(it.o, "id").p, json_object_get(it.o));
+    for (size_t n = am_length(list); n-- > 0;) {
+        struct json_object *cause = fold_target(by_id, json_object_array_get_idx(list, n));
+
+        if (cause == NULL)
+            continue;
+        (void)json_object_object_add(
+            cause, "folded_attached",
+            json_object_new_uint64(am_count_of(cause, "folded_attached") + 1));
+        (void)json_object_array_del_idx(list, n, 1);
+        folded++;
+    }
+    json_object_put(by_id);
+    return folded;
+}
+
+/* Scripts that read the table get every incident. */
+static void print_list(const struct cli_args *a, struct json_object *response,
+                       struct json_object *list)
+{
+    size_t listed = am_length(list);
+    size_t folded = isatty(STDOUT_FILENO) && !cli_on(a, "unfold") ? fold_attached(list) : 0;
+
     if (am_flag_of(response, "standby", false))
         cli_warn("this site is on standby, so only its own open incidents are listed");
     incidents_print(list);
-    if (am_count_of(response, "matching") > am_length(list))
-        printf("Showing %zu of %lu incidents. Use --limit to show more.\n", am_length(list),
+    if (folded > 0)
+        printf("%zu attached incident%s folded. Use --unfold to show all incidents.\n", folded,
+               folded == 1 ? " is" : "s are");
+    if (am_count_of(response, "matching") > listed)
+        printf("Showing %zu of %lu incidents. Use --limit to show more.\n", listed,
                am_count_of(response, "matching"));
     objects_warn(response, "idle"); /* An edge explains why it is not on standby. */
 }
@@ -182,7 +233,7 @@ static int run_list(const struct cli_args *a)
     if (http.json)
         objects_print_json(&response);
     else
-        print_list(response.json, list);
+        print_list(a, response.json, list);
     return 0;
 }
 
@@ -292,6 +343,8 @@ static const struct cli_option list_options[] = {
      .value = "ORDER",
      .help = "Sort by newest (the default), or by priority for unacknowledged and severe incidents "
              "first"},
+    {.name = "unfold",
+     .help = "On a terminal, also list the incidents that are attached to a listed cause"},
     {.name = "limit", .value = "N", .help = "Maximum number of incidents to show (default: 500)"},
 };
 

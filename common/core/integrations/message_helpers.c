@@ -316,6 +316,7 @@ static void put_digest(struct json_writer *w, const struct notice_digest *d)
                  KV("dedup_key", p->dedup_key));
         json_put_nonempty(w, "detail", p->detail);
         json_put_nonempty(w, "explanation", p->cause);
+        json_put_nonempty(w, "also_open", p->also_open);
         put_sites(w, p);
         put_alert_counts(w, p);
         json_close_object(w);
@@ -342,6 +343,7 @@ static void put_page(struct json_writer *w, const struct notice_page *p)
     json_put_nonempty(w, "key", p->key);
     json_put_nonempty(w, "detail", p->detail);
     json_put_nonempty(w, "explanation", p->cause);
+    json_put_nonempty(w, "also_open", p->also_open);
     put_alert_counts(w, p);
     if (p->low_urgency)
         json_put_str(w, "urgency", STR("low"));

@@ -13,6 +13,7 @@
     ACTION(ack, RESPOND, "incident.ack", true, "triggered", "acknowledged", "Acknowledge") \
     ACTION(snooze, RESPOND, "incident.snooze", true, NULL, "snoozed", "Snooze") \
     ACTION(unack, RESPOND, "incident.unack", false, "acknowledged", "unacknowledged", "Unacknowledge") \
+    ACTION(takeback, RESPOND, "incident.take_back", false, NULL, "taken back from its cause", "Take back") \
     ACTION(resolve, OWN_TEAM, "incident.resolve", false, NULL, "resolved", "Resolve") \
     ACTION(note, RESPOND, "incident.note", true, NULL, "note added", "Add this note to") \
     ACTION(escalate, RESPOND, "incident.escalate", true, NULL, "escalated to the next step", "Escalate") \

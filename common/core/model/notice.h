@@ -68,6 +68,7 @@ struct notice_page {
     struct str by_name;    /* That user's full name, or "". */
     struct str comment;    /* Comment left by the user in `by`. */
     struct str caveats;    /* Sentences about what an acknowledgement does not cover, or "". */
+    struct str also_open;  /* A sentence that names the outages at the sites of a page, or "". */
     size_t unanswered_alerts; /* Number of alerts that an acknowledgement does not cover. */
     uint64_t generation;
     const struct str *affected_sites;

@@ -175,7 +175,7 @@ static struct notice_page *summary_page(struct digest_entry *v, size_t n,
     sha256_hex(id.p, id.n, key);
     *p = *v[0].page;
     p->suppressed_alerts = p->expired_alerts = p->new_alerts = p->unanswered_alerts = 0;
-    p->caveats = p->cause = STR_EMPTY;
+    p->caveats = p->cause = p->also_open = STR_EMPTY;
     p->listing = (struct notice_listing){0};
     for (size_t i = 0; i < d->count; i++) {
         d->counts[v[i].page->event]++;

@@ -83,6 +83,7 @@ static struct tv wording_value(struct arena *a, const struct notice_page *p,
         lines[i] = tv_str(w->alerts[i].entry);
     }
     const struct tv_entry entries[] = {
+        {STR("AlsoOpen"), tv_str(p->also_open)},
         {STR("Caveats"), tv_str(p->caveats)},
         {STR("Cause"), tv_str(p->cause)},
         {STR("Detail"), tv_str(w->detail)},

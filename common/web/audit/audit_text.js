@@ -13,6 +13,7 @@ export const ACTION_GROUPS = [
     "incident.reassign": "Reassign incident",
     "incident.add_responder": "Add responder",
     "incident.attach": "Attach incidents",
+    "incident.take_back": "Take incident back",
     "incident.update": "Send update",
     "incident.bulk": "Bulk action",
   }],

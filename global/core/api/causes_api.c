@@ -10,11 +10,13 @@
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/replication/node_status.h"
 #include "global/core/incidents/causes/attach.h"
+#include "global/core/incidents/causes/open_outages.h"
 #include "global/core/incidents/causes/related.h"
 #include "global/core/incidents/causes/release.h"
 #include "global/core/incidents/causes/updates.h"
 #include "global/core/incidents/firings/viewed_firings.h"
 #include "global/core/incidents/lifecycle/write_confirmation.h"
+#include "global/core/incidents/record/ack_list.h"
 #include "global/core/incidents/record/grouping.h"
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/views/incidents/incident_list.h"
@@ -35,11 +37,28 @@ void incident_put_cause(struct json_writer *w, const struct global *g, const str
         json_put_time(w, "release_at", node_now(g).wall_ms + release_ms - node_now(g).mono_ms);
 }
 
+static void put_latest_update(struct json_writer *w, const struct incident *cause)
+{
+    const struct incident_action *latest = NULL;
+
+    VEC_EACH (&cause->facts.actions, const struct incident_action, d) {
+        if (action_is_update(d) && d->text[0] != '\0')
+            latest = d;
+    }
+    if (latest == NULL)
+        return;
+    json_key(w, "update");
+    JSON_OBJECT(w, KV("text", latest->text), KV("by", latest->by),
+                KV_TIME("at", latest->at_wall_ms));
+}
+
 void incident_put_related_counts(struct json_writer *w, const struct global *g,
                                  const struct incident *i)
 {
-    struct incident_set set CLEARED_SET = related_incidents(g, i);
-    uint64_t related = 0, attached = 0;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct onsets onsets = related_onsets(g, i, a);
+    struct incident_set set CLEARED_SET = related_incidents(g, i, &onsets);
+    uint64_t related = 0, attached = 0, causes = 0;
 
     VEC_EACH (&set, struct incident *const, other) {
         if (is_attached_to(&(*other)->facts, i->id))
@@ -47,10 +66,16 @@ void incident_put_related_counts(struct json_writer *w, const struct global *g,
         else if ((*other)->team != i->team)
             related++;
     }
+    VEC_EACH (open_outages_of(g), const struct open_outage, o)
+        causes += strcmp(o->cause, i->id) != 0 && !is_attached_to(&i->facts, o->cause) &&
+                  open_outage_shares_site(o, i);
+    if (causes > 0)
+        json_put_u64(w, "open_causes", causes);
     if (related > 0)
         json_put_u64(w, "related_incidents", related);
     if (attached > 0)
         json_put_u64(w, "attached_incidents", attached);
+    put_latest_update(w, i);
 }
 
 /* tocsin records the method of an answer as its comment, as in "via link". */
@@ -80,15 +105,19 @@ static void put_newest_comment(struct json_writer *w, const struct incident *i)
 }
 
 static void put_related(struct json_writer *w, const struct global *g, const struct incident *i,
-                        const struct id_map *causes, struct arena *a)
+                        const struct id_map *causes, const struct onsets *onsets, struct arena *a)
 {
+    const char *obstacle = symptom_obstacle(g, i, causes);
+
     json_open_object(w);
     incident_view_fields(w, g, i);
     incident_list_put_fields(w, i);
     put_newest_comment(w, i);
     json_put_nonempty(w, "viewed", viewed_token(g, i, a));
     json_put_nonempty(w, "not_a_cause", str_from(cause_obstacle(g, i)));
-    json_put_nonempty(w, "not_attachable", str_from(symptom_obstacle(g, i, causes)));
+    json_put_nonempty(w, "not_attachable", str_from(obstacle));
+    json_put_bool(w, "preselected", obstacle == NULL && related_is_preselected(g, i, onsets));
+    json_put_flag(w, "is_cause", id_map_find(causes, str_hash(incident_id(i))) != 0);
     json_close_object(w);
 }
 
@@ -103,18 +132,19 @@ static int rank_in_list(const struct incident *i, const struct incident *of)
 void incident_list_related(struct global *g, const struct engine_request *r, struct incident *i,
                            struct out *out)
 {
-    struct incident_set set CLEARED_SET = related_incidents(g, i);
+    const struct onsets onsets = related_onsets(g, i, out_arena(out));
+    struct incident_set set CLEARED_SET = related_incidents(g, i, &onsets);
     struct id_map causes = current_causes(g);
     struct json_writer *w = response_begin(out);
     size_t listed = 0;
 
-    related_add_causes(g, &set);
+    related_add_causes(g, i, &set);
     json_key_array(w, "incidents");
     for (int rank = 0; rank <= 2; rank++) {
         VEC_EACH (&set, struct incident *const, other) {
             if (listed == ATTACH_INCIDENTS_MAX || rank_in_list(*other, i) != rank)
                 continue;
-            put_related(w, g, *other, &causes, out_arena(out));
+            put_related(w, g, *other, &causes, &onsets, out_arena(out));
             listed++;
         }
     }
@@ -122,6 +152,34 @@ void incident_list_related(struct global *g, const struct engine_request *r, str
     json_put_u64(w, "matching", set.n);
     id_map_clear(&causes);
     out_reply_json(out, r->id, 200, json_finish(w));
+}
+
+/* ---- open outages ---- */
+
+void open_outages_put(struct json_writer *w, const struct global *g)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+
+    json_key_array(w, "outages");
+    VEC_EACH (open_outages_of(g), const struct open_outage, o) {
+        const struct incident *cause = open_outage_cause(g, o);
+
+        if (cause == NULL)
+            continue;
+        json_open_object(w);
+        JSON_PUT(w, KV("id", cause->id), KV("title", incident_full_title(cause, a)),
+                 KV("team", cause->facts.shared.team_name),
+                 KV_TIME("opened_at", cause->opened_wall_ms),
+                 KV("attached_incidents", o->incidents));
+        json_put_nonempty(w, "acked_by", ack_last_user(cause));
+        json_key_array(w, "sites");
+        VEC_EACH (&o->sites, const struct str, site)
+            json_add_str(w, *site);
+        json_close_array(w);
+        put_latest_update(w, cause);
+        json_close_object(w);
+    }
+    json_close_array(w);
 }
 
 /* ---- attaching ---- */
@@ -270,6 +328,22 @@ void incident_post_attach(struct global *g, const struct engine_request *r, stru
     }
     attach_finish(g, &request, out);
     acks_answer_later(g, r->id, answered.v, answered.n, r->who.user, &counts, answer_attach);
+}
+
+void incident_post_takeback(struct global *g, const struct engine_request *r, struct incident *i,
+                            struct out *out)
+{
+    struct str comment;
+
+    if (!request_read_comment(r->id, r->body, 0, ACTION_TEXT_MAX, &comment, out))
+        return;
+    if (i->facts.resolved || attachment_snooze(&i->facts) == NULL) {
+        out_reply_error(out, r->id, 409, "cannot take the incident back because it is %s",
+                        i->facts.resolved ? "resolved" : "not attached to a cause");
+    } else if (pending_write_may_begin(g, r, out)) {
+        attachment_take_back(g, i, r->who.user, comment, out);
+        ack_answer_later(g, r->id, i, r->who.user, NULL);
+    }
 }
 
 /* ---- updates ---- */

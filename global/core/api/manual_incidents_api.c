@@ -6,6 +6,7 @@
 #include "global/core/cluster/replication/node_status.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
+#include "global/core/incidents/causes/attach.h"
 #include "global/core/incidents/lifecycle/manual_incidents.h"
 #include "global/core/incidents/lifecycle/requests.h"
 #include "global/core/incidents/lifecycle/write_confirmation.h"
@@ -28,7 +29,7 @@ static void answer(struct global *g, uint64_t request_id, const struct incident 
     w = response_begin(out);
     JSON_PUT(w, KV("created", created), kv_bool("replicated", outcome == WRITE_CONFIRMED));
     incident_view_fields(w, g, i);
-    if (created && request_check_creation(g, i->system, &d, &err) == 0)
+    if (created && !incident_acked(i) && request_check_creation(g, i->system, &d, &err) == 0)
         JSON_PUT(w, KV("paging", d.recipients));
     out_reply_json(out, request_id, outcome == WRITE_CONFIRMED ? 200 : 202, json_finish(w));
 }
@@ -115,6 +116,8 @@ void manual_incident_post(struct global *g, const struct engine_request *r, stru
     } else if (check_recipient(g, r, &request.alert, out) && check_support(g, r, out) &&
                check_limit(g, r, out)) {
         i = manual_incident_create(g, &request, out);
+        if (request.is_cause)
+            cause_acknowledge(g, i, r->who.user, out);
         creation_answer_later(g, r->id, i, answer_created, out);
     }
 }

@@ -1,5 +1,7 @@
 #include "global/core/api/silence_warnings.h"
 
+#include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/monitoring/silence_reach.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/reported_alerts.h"
@@ -7,8 +9,13 @@
 #include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
+#include "global/core/incidents/causes/onsets.h"
+#include "global/core/incidents/causes/open_outages.h"
 #include "global/core/incidents/inhibition/inhibition.h"
+#include "global/core/incidents/record/holder.h"
 #include "global/core/incidents/record/incident.h"
+#include "global/core/incidents/record/incident_table.h"
+#include "global/core/incidents/record/system_alert.h"
 #include "global/core/incidents/silences/silence_teams.h"
 #include "global/core/views/sharing/local_alerts.h"
 #include "global/core/views/sharing/site_union.h"
@@ -164,6 +171,56 @@ static struct str inhibition_warning(const struct global *g, const struct silenc
                      example->id, n > 1 ? arena_fmt(a, " and %zu more", n - 1).p : "");
 }
 
+/* ---- Causes of outages ---- */
+
+static bool is_silenced_by(const struct global *g, const struct silence *s,
+                           const struct incident *i, struct labels labels)
+{
+    return silence_matches(s, labels) &&
+           silence_covers_team(node_config(g), s, incident_team_for(g, i, labels));
+}
+
+/* Returns whether the silence matches all unsuppressed alerts that began since the given time. */
+static bool silences_all(const struct global *g, const struct silence *s, const struct incident *i,
+                         int64_t since_wall_ms)
+{
+    const struct report *report;
+
+    TAILQ_FOREACH (report, &i->holding, holding_link) {
+        if (report_is_pageable(report) && report_began_wall_ms(g, report) >= since_wall_ms &&
+            !is_silenced_by(g, s, i, report->s.labels))
+            return false;
+    }
+    return i->system == NULL || is_silenced_by(g, s, i, i->system->labels);
+}
+
+static struct str cause_warning(const struct global *g, const struct silence *s, struct arena *a)
+{
+    if (s->starts_wall_ms > node_now(g).wall_ms + STARTS_SOON_MS)
+        return STR_EMPTY;
+    VEC_EACH (open_outages_of(g), const struct open_outage, o) {
+        const struct incident *cause = open_outage_cause(g, o);
+        int64_t since_wall_ms;
+        size_t paging = 0;
+
+        if (cause == NULL)
+            continue;
+        since_wall_ms = outage_start_wall_ms(g, cause) - OUTAGE_OLD_MS;
+        if (!silences_all(g, s, cause, since_wall_ms))
+            continue;
+        for (const struct incident *i = active_first(g); i != NULL; i = active_next(i))
+            paging += !i->facts.resolved && is_attached_to(&i->facts, cause->id) &&
+                      !silences_all(g, s, i, since_wall_ms);
+        if (paging > 0)
+            return arena_fmt(a,
+                             "this silence suppresses the cause %.8s, so %zu attached incident%s "
+                             "will page after 5 minutes; "
+                             "snooze the cause instead, or also silence the attached alerts",
+                             cause->id, paging, paging == 1 ? "" : "s");
+    }
+    return STR_EMPTY;
+}
+
 /* ---- All warnings ---- */
 
 struct str join_warnings(struct str first, struct str second, struct arena *a)
@@ -181,5 +238,6 @@ struct str silence_match_warning(const struct global *g, const struct silence *s
 
     if (breadth.n == 0)
         breadth = breadth_warning(g, s, STR("page"), a);
-    return join_warnings(join_warnings(warning, breadth, a), inhibition_warning(g, s, a), a);
+    warning = join_warnings(join_warnings(warning, breadth, a), inhibition_warning(g, s, a), a);
+    return join_warnings(warning, cause_warning(g, s, a), a);
 }

@@ -1,6 +1,7 @@
 #include "global/core/api/status_api.h"
 
 #include "common/core/api/api_v2_common.h"
+#include "global/core/api/causes_api.h"
 #include "global/core/api/response.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/replication/cluster.h"
@@ -67,6 +68,7 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
     json_key_object(w, "denied");
     response_put_denial(w, g, r, "retire", "DELETE", STR("/api/v1/sites/any"), out_arena(out));
     json_close_object(w);
+    open_outages_put(w, g);
     json_key_array(w, "sites");
     for (struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         int64_t until = duty_until(g, s);

@@ -31,7 +31,7 @@ ACTIVITIES = {
     "read Alice's calendar": r"GET /api/v1/users/.*/calendar",
     "verify Alice's contact": r"POST .*/contact-code",
     "help by link": rf"POST {INCIDENT}/(ack|snooze|note|escalate)|POST /api/v1/digests/.*/ack",
-    "help": rf"POST {INCIDENT}/(unack|responders|update)|POST /api/v1/incidents/acts",
+    "help": rf"POST {INCIDENT}/(unack|takeback|responders|update)|POST /api/v1/incidents/acts",
     "link only": r"\w+ /act/api/.*",
     "cause a page": r"POST /api/v1/incidents(/.*/attach)?|POST .*/standby/drill.*|DELETE /api/v2/silence/.*",
     "send alerts": r"POST /api/v2/alerts",
@@ -112,6 +112,7 @@ OTHER_STATUSES = {
     r".*/drill/confirm": {400},  # The request has no valid code.
     r".*/tests/.*": {404},  # No test page has this ID.
     r".*/(unack|escalate)": {409},  # An earlier caller has already performed the action.
+    r".*/takeback": {409},  # The incident is not attached.
     r"POST /act/.*/escalate": {405},
     r".* /v2/alerts/.*/(details|message|description|priority)": {422},  # An earlier caller has closed the alert.
     r".* /v2/.*/(snooze|ping)": {422},  # Senders cannot snooze, and no heartbeat monitor is configured.

@@ -45,3 +45,23 @@ bool is_attached_to(const struct incident_facts *f, const char *cause)
 
     return d != NULL && strcmp(d->name, cause) == 0;
 }
+
+const char *latest_cause_id(const struct incident_facts *f)
+{
+    const struct incident_action *latest = attachment_of(f);
+
+    if (latest != NULL)
+        return latest->name;
+    VEC_EACH (&f->actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_ATTACHED))
+            latest = d;
+    }
+    if (latest == NULL)
+        return NULL;
+    VEC_EACH (&f->shared.acks, const struct ack, a) {
+        if (str_starts(str_from(a->id), STR(TAKE_BACK_ID_PREFIX)) &&
+            a->at_wall_ms >= latest->at_wall_ms)
+            return NULL;
+    }
+    return latest->name;
+}

@@ -6,14 +6,15 @@
 #include "common/core/escalation/facts/facts.h"
 
 #define ATTACHMENT_ID_PREFIX "attach" /* The snooze of a symptom. */
-#define CAUSE_ID_PREFIX "cause"       /* The acknowledgement of the cause. */
+#define CAUSE_ID_PREFIX "cause"    /* The acknowledgement of the cause, or of the outage alarm. */
+#define TAKE_BACK_ID_PREFIX "back" /* The acknowledgement that has ended an attachment. */
 /* Shown in place of a user when the release of an attachment unacknowledges an incident. */
 #define ATTACHMENT_ACTOR "attachment"
 /* The same for a further outage that unacknowledges TocsinOutageAcrossTeams. */
 #define OUTAGE_ALARM_ACTOR "outage_alarm"
 
 bool ack_is_attachment(const struct ack *a);
-/* Returns whether the answer has either prefix. */
+/* Returns whether the answer has one of the first two prefixes. */
 bool ack_is_from_attaching(const struct ack *a);
 
 /* Returns the snooze of the newest active attachment, or NULL if the incident is not attached. */
@@ -24,3 +25,6 @@ const struct incident_action *attachment_of(const struct incident_facts *f);
 /* Returns whether `d`, which need not be recorded yet, is that action. */
 bool action_is_attachment(const struct incident_facts *f, const struct incident_action *d);
 bool is_attached_to(const struct incident_facts *f, const char *cause);
+/* Returns the ID of the incident's latest cause, even after a release. Returns NULL if the incident
+ * was never attached, or was taken back. */
+const char *latest_cause_id(const struct incident_facts *f);

@@ -128,6 +128,11 @@ struct global_events {
     void (*on_opt_out)(struct global *g, const struct opt_out *o, bool active, struct out *out);
     /* Returns whether a text reply to the page that is about to be sent must name its incident. */
     bool (*needs_reply_id)(const struct global *g, const struct page *p);
+    /* Returns the sentence that names the outages at the sites of a page, or "". */
+    struct str (*other_outages_text)(const struct global *g, const struct incident *i,
+                                     bool names_own_cause, struct arena *a);
+    /* Runs before answers expire. Returns whether it has ended an attachment. */
+    bool (*release_expired_attachment)(struct global *g, struct incident *i, struct out *out);
     /* Applies the acknowledgements from standby before a step is taken. Returns whether they have
      * changed the incident or postponed the step. */
     bool (*standby_acknowledge)(struct global *g, struct incident *i, struct out *out);

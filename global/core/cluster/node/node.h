@@ -121,6 +121,7 @@ struct node_modules {
 
     /* causes/ */
     struct cause_watch *cause_watch;
+    struct open_outages *open_outages;
 
     /* standby/ */
     struct standby_timeline *standby_timeline;

@@ -5,9 +5,12 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/facts/attachments.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/incidents/causes/survivors.h"
 #include "global/core/incidents/causes/updates.h"
+#include "global/core/incidents/firings/ends.h"
 #include "global/core/incidents/firings/viewed_firings.h"
 #include "global/core/incidents/lifecycle/acknowledge.h"
+#include "global/core/incidents/paging/effects.h"
 #include "global/core/incidents/record/grouping.h"
 #include "global/core/incidents/record/page_gate.h"
 #include "global/core/incidents/record/system_alert.h"
@@ -15,7 +18,14 @@
 
 #include <errno.h>
 
-#define CAUSE_TITLE_MAX 100
+#define SHORT_TITLE_MAX 100
+
+struct str short_title(const struct incident *i, struct arena *a)
+{
+    struct str title = incident_full_title(i, a);
+
+    return arena_str(a, str_sub(title, 0, utf8_truncated_length(title, SHORT_TITLE_MAX)));
+}
 
 /* ---- which incidents qualify ---- */
 
@@ -50,15 +60,12 @@ const char *cause_obstacle(const struct global *g, const struct incident *i)
     return attachment_snooze(&i->facts) != NULL ? "is attached to another incident" : NULL;
 }
 
-static bool has_other_snooze(const struct global *g, const struct incident *i)
+/* A snooze of only some alerts, such as an old host, does not keep the others from being attached.
+ */
+static bool is_fully_snoozed(const struct incident *i)
 {
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (a->revoked || a->snooze_ms == 0 || ack_is_attachment(a))
-            continue;
-        if (ack_snooze_end_mono(a) > node_now(g).mono_ms)
-            return true;
-    }
-    return false;
+    return attachment_snooze(&i->facts) == NULL && i->facts.shared.new_alerts.n == 0 &&
+           ack_list_snoozes_all(&i->facts.shared.acks);
 }
 
 const char *symptom_obstacle(const struct global *g, const struct incident *i,
@@ -70,7 +77,7 @@ const char *symptom_obstacle(const struct global *g, const struct incident *i,
         return "is suppressed";
     if (incident_has_open_request(i)) /* R7 */
         return "has an unanswered request for help";
-    if (has_other_snooze(g, i))
+    if (is_fully_snoozed(i))
         return "is already snoozed";
     if (id_map_find(causes, str_hash(incident_id(i))) != 0)
         return "is the cause of other incidents";
@@ -83,15 +90,14 @@ static void record_reference(struct global *g, const struct attach_request *r, s
                              const struct ack *snooze, struct out *out)
 {
     struct incident_action d = {.target_kind = "incident"};
-    struct str title = incident_full_title(r->cause, out_arena(out));
 
     str_copy(d.what, sizeof(d.what), str_from(action_kind_name(ACTION_ATTACHED)));
     str_copy(d.by, sizeof(d.by), r->user);
     str_copy(d.name, sizeof(d.name), incident_id(r->cause));
-    str_copy(d.text, sizeof(d.text),
-             str_sub(title, 0, utf8_truncated_length(title, CAUSE_TITLE_MAX)));
+    str_copy(d.text, sizeof(d.text), short_title(r->cause, out_arena(out)));
     memcpy(d.acks, snooze->id, ACTION_ACK_ID_N);
-    action_add_known_answers(i, &d);
+    /* A node of release 0.7.0 ends the listed answers when it releases the attachment. */
+    action_add_known_answers(i, &d, attachment_answers_of(g, i, r->cause).old);
     (void)action_record(g, i, &d, out);
 }
 
@@ -99,11 +105,13 @@ int attach_symptom(struct global *g, const struct attach_request *r, struct inci
                    struct str viewed, struct err *err, struct out *out)
 {
     const char *obstacle = symptom_obstacle(g, i, &r->causes);
+    /* The end of a snooze would page for the alarm again after the repair. */
+    bool snoozes = !system_alert_is_outage(i->system);
     const struct new_answer answer = {
-        .id_prefix = ATTACHMENT_ID_PREFIX,
+        .id_prefix = snoozes ? ATTACHMENT_ID_PREFIX : CAUSE_ID_PREFIX,
         .user = r->user,
         .comment = arena_fmt(out_arena(out), "attached to incident %.8s", r->cause->id),
-        .snooze_ms = r->duration_ms,
+        .snooze_ms = snoozes ? r->duration_ms : 0,
         .scope.viewed = viewed};
     const struct ack *snooze;
 
@@ -120,11 +128,33 @@ int attach_symptom(struct global *g, const struct attach_request *r, struct inci
     return 0;
 }
 
-void attach_finish(struct global *g, const struct attach_request *r, struct out *out)
+void cause_acknowledge(struct global *g, struct incident *cause, struct str user, struct out *out)
 {
     const struct new_answer answer = {
-        .id_prefix = CAUSE_ID_PREFIX, .user = r->user, .comment = STR_EMPTY};
+        .id_prefix = CAUSE_ID_PREFIX, .user = user, .comment = STR_EMPTY};
 
-    (void)incident_add_answer(g, r->cause, &answer, out);
+    (void)incident_add_answer(g, cause, &answer, out);
+}
+
+void attach_finish(struct global *g, const struct attach_request *r, struct out *out)
+{
+    /* A further answer would make this user the cause's responder. */
+    if (!incident_acked(r->cause) || acks_need_renewal(r->cause))
+        cause_acknowledge(g, r->cause, r->user, out);
     (void)update_record(g, r->cause, ACTION_CAUSE, r->user, r->comment, out);
+}
+
+/* ---- taking an incident back ---- */
+
+void attachment_take_back(struct global *g, struct incident *i, struct str user, struct str comment,
+                          struct out *out)
+{
+    const struct new_answer answer = {
+        .id_prefix = TAKE_BACK_ID_PREFIX, .user = user, .comment = comment};
+    struct str snooze_id = arena_str(out_arena(out), str_from(attachment_snooze(&i->facts)->id));
+
+    if (incident_add_answer(g, i, &answer, out) == NULL)
+        return;
+    incident_add_entry_once(g, i, out, "detached", user, STR_EMPTY, snooze_id);
+    incident_end_unneeded_acks(g, i, attachment_answers_of(g, i, NULL).snoozes);
 }

@@ -1,56 +1,67 @@
 #include "global/core/incidents/causes/release.h"
 
-#include "common/base/vec.h"
 #include "common/core/escalation/facts/attachments.h"
 #include "common/core/escalation/lease_times.h"
 #include "global/core/cluster/node/node.h"
-#include "global/core/cluster/sites/episodes.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/incidents/causes/attach.h"
-#include "global/core/incidents/firings/ack_coverage.h"
+#include "global/core/incidents/causes/survivors.h"
 #include "global/core/incidents/paging/effects.h"
 #include "global/core/incidents/record/incident_table.h"
 
-/* ---- a responder takes the incident back ---- */
+/* ---- the release ---- */
 
-/* Returns a later answer if such answers cover all unsuppressed alerts of the attachment. */
-static const struct ack *replacing_answer(const struct incident *i, const struct ack *snooze)
+/* Returns the answers that cover a survivor. A system incident has no reports, so it is its own
+ * survivor. */
+static uint64_t answers_of_survivors(const struct global *g, const struct incident *i,
+                                     struct attachment_answers answers)
 {
-    const struct ack_list *l = &i->facts.shared.acks;
-    const struct ack *answer = NULL;
-    uint64_t attachments = 0, later = 0;
-    bool overlaps = i->system != NULL;
+    uint64_t ret = i->system != NULL ? ACKS_ALL : 0;
+    const struct report *report;
 
-    VEC_EACH (l, const struct ack, a) {
-        if (a->revoked)
-            continue;
-        if (ack_is_attachment(a)) {
-            attachments |= ack_bit(l, a);
-        } else if (!ack_is_from_attaching(a) && ack_cmp(a, snooze) > 0) {
-            later |= ack_bit(l, a);
-            answer = a;
-        }
-    }
-    VEC_EACH (&l->groups, const struct answered_group, group) {
-        if ((group->by.acks & attachments) == 0)
-            continue;
-        if ((group->by.acks & later) != 0)
-            overlaps = true;
-        else if (!group->by.is_suppressed)
-            return NULL;
-    }
-    return overlaps ? answer : NULL;
+    TAILQ_FOREACH (report, &i->reports, incident_link)
+        ret |= survivor_answers(g, report, answers);
+    return ret;
 }
 
-static void take_back(struct global *g, struct incident *i, const struct ack *snooze,
-                      const struct ack *answer, struct out *out)
+/* `why` completes the sentence "This incident is still firing, and ...". */
+static enum attachment_state release(struct global *g, struct incident *i, struct str why,
+                                     struct out *out)
 {
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (ack_is_attachment(a))
-            facts_end_answer(&i->facts, a);
+    const struct attachment_answers answers = attachment_answers_of(g, i, attachment_cause(g, i));
+    uint64_t ending = answers_of_survivors(g, i, answers);
+
+    if (ending == 0) {
+        incident_add_entry_once(g, i, out, "released", STR_EMPTY, why,
+                                str_from(attachment_snooze(&i->facts)->id));
+        incident_end_unneeded_acks(g, i, answers.snoozes);
+        return NOT_ATTACHED;
     }
-    ack_coverage_review(g, i);
-    incident_add_entry_once(g, i, out, "detached", str_from(answer->user), STR_EMPTY,
-                            str_from(snooze->id));
+    incident_expire_acks(g, i, ending | answers.snoozes, STR(ATTACHMENT_ACTOR), why.p, out);
+    return ATTACHMENT_RELEASED;
+}
+
+static struct str cause_phrase(const struct incident *i, struct arena *a)
+{
+    const struct incident_action *d = attachment_of(&i->facts);
+
+    return d != NULL ? arena_fmt(a, "its cause %s", d->text) : STR("its cause");
+}
+
+/* The end of an ordinary snooze would also end the old answers, and page for their alerts. */
+bool attachment_release_expired(struct global *g, struct incident *i, struct out *out)
+{
+    const struct ack *snooze = attachment_snooze(&i->facts);
+    struct arena *a = out_arena(out);
+
+    if (snooze == NULL || ack_snooze_end_mono(snooze) > node_now(g).mono_ms ||
+        decision_of(g, i).answers_expire_ms > node_now(g).mono_ms)
+        return false;
+    (void)release(
+        g, i,
+        arena_fmt(a, "the attachment to " STR_FMT " has expired", STR_ARG(cause_phrase(i, a))),
+        out);
+    return true;
 }
 
 /* ---- the cause is gone ---- */
@@ -82,23 +93,13 @@ static void stop_release_timer(struct global *g, struct incident *i)
         store_cause_gone(g, i, 0);
 }
 
-static void release(struct global *g, struct incident *i, const char *obstacle, struct out *out)
+static enum attachment_state release_from_cause(struct global *g, struct incident *i,
+                                                const char *obstacle, struct out *out)
 {
-    const struct ack *snooze = attachment_snooze(&i->facts);
-    const struct incident_action *d = attachment_of(&i->facts);
-    struct str why = d != NULL ? arena_fmt(out_arena(out), "its cause %s %s", d->text, obstacle)
-                               : arena_fmt(out_arena(out), "its cause %s", obstacle);
-    uint64_t ending = 0;
+    struct arena *a = out_arena(out);
 
-    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        /* The action has only the start of each ID, which a later answer can share. */
-        bool was_known = d != NULL && request_knew_answer(d, a) && ack_cmp(a, snooze) < 0;
-
-        if (was_known || ack_is_from_attaching(a))
-            ending |= ack_bit(&i->facts.shared.acks, a);
-    }
-    incident_expire_acks(g, i, ending, STR(ATTACHMENT_ACTOR), why.p, out);
     stop_release_timer(g, i);
+    return release(g, i, arena_fmt(a, STR_FMT " %s", STR_ARG(cause_phrase(i, a)), obstacle), out);
 }
 
 int64_t attachment_release_mono(const struct incident *i)
@@ -106,16 +107,28 @@ int64_t attachment_release_mono(const struct incident *i)
     return i->outage.release_mono_ms != 0 ? i->outage.release_mono_ms : TIME_NEVER;
 }
 
-static enum attachment_state follow_cause(struct global *g, struct incident *i, struct out *out)
+/* Returns why the cause no longer keeps an attachment, or NULL. */
+static const char *why_gone(const struct global *g, const struct incident *cause,
+                            const struct ack *snooze)
 {
-    const struct incident_action *d = attachment_of(&i->facts);
-    struct incident *cause = d != NULL ? incident_get(g, str_from(d->name)) : NULL;
     const char *obstacle = cause_obstacle(g, cause);
+
+    if (obstacle == NULL && outage_start_of(g, cause, snooze->at_mono_ms).only_old_alerts_fire)
+        return "has only older alerts left";
+    return obstacle;
+}
+
+enum attachment_state attachment_review(struct global *g, struct incident *i, struct out *out)
+{
+    const struct ack *snooze = attachment_snooze(&i->facts);
+    struct incident *cause = snooze != NULL ? attachment_cause(g, i) : NULL;
+    const char *obstacle = snooze != NULL ? why_gone(g, cause, snooze) : NULL;
     int64_t now_ms = node_now(g).mono_ms;
+    enum attachment_state state;
 
     if (obstacle == NULL) {
         stop_release_timer(g, i);
-        return STILL_ATTACHED;
+        return snooze != NULL ? STILL_ATTACHED : NOT_ATTACHED;
     }
     if (i->outage.release_mono_ms == 0)
         start_release_timer(g, i);
@@ -124,23 +137,10 @@ static enum attachment_state follow_cause(struct global *g, struct incident *i, 
         return STILL_ATTACHED;
     if (now_ms < node_context(g)->caught_up_mono_ms) /* The cause may have returned in a stall. */
         return STILL_ATTACHED;
-    release(g, i, obstacle, out);
+    state = release_from_cause(g, i, obstacle, out);
     /* If two incidents are attached to each other, the first release must not prevent the second.
      */
     if (cause != NULL && !cause->facts.resolved && is_attached_to(&cause->facts, i->id))
-        release(g, cause, "is attached to another incident", out);
-    return ATTACHMENT_RELEASED;
-}
-
-enum attachment_state attachment_review(struct global *g, struct incident *i, struct out *out)
-{
-    const struct ack *snooze = attachment_snooze(&i->facts);
-    const struct ack *answer = snooze != NULL ? replacing_answer(i, snooze) : NULL;
-
-    if (answer != NULL)
-        take_back(g, i, snooze, answer, out);
-    else if (snooze != NULL)
-        return follow_cause(g, i, out);
-    stop_release_timer(g, i);
-    return NOT_ATTACHED;
+        (void)release_from_cause(g, cause, "is attached to another incident", out);
+    return state;
 }

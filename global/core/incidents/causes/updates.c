@@ -1,14 +1,11 @@
 #include "global/core/incidents/causes/updates.h"
 
 #include "common/base/vec.h"
-#include "common/core/escalation/facts/attachments.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/replication/cluster.h"
 #include "global/core/cluster/sites/paging_duty_lease.h"
 #include "global/core/config/display_name.h"
-#include "global/core/incidents/causes/update_recipients.h"
-#include "global/core/incidents/paging/ack_links.h"
-#include "global/core/incidents/paging/message_subject.h"
+#include "global/core/incidents/causes/update_message.h"
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/oncall/user_notices.h"
 
@@ -81,27 +78,13 @@ static bool may_send(const struct global *g, const struct incident *i,
 
 /* ---- what to send ---- */
 
-static struct incident_set symptoms_of(const struct global *g, const struct incident *cause)
+static bool has_waiting_announcement(const struct global *g, const struct incident *i)
 {
-    struct incident_set set = {.n = 0};
-
-    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (is_attached_to(&i->facts, cause->id))
-            *VEC_PUSH(&set) = i;
-    }
-    return set;
-}
-
-/* Returns the name of the user who has attached incidents since the last message, or "". */
-static struct str attaching_user(const struct global *g, const struct incident *i)
-{
-    struct str user = STR_EMPTY;
-
     VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (is_waiting(g, d) && action_is(d, ACTION_CAUSE))
-            user = user_display_name(node_config(g), str_from(d->by));
+            return true;
     }
-    return user;
+    return false;
 }
 
 /* The newest text comes first, because a service may truncate the message. */
@@ -121,36 +104,15 @@ static void take_texts(struct global *g, struct incident *i, struct buf *b)
     incident_changed(g, i);
 }
 
-static void send_waiting(struct global *g, struct incident *i, struct out *out)
-{
-    struct arena *a = out_arena(out);
-    struct incident_set symptoms CLEARED_SET = symptoms_of(g, i);
-    struct str title = incident_shown_title(i, a), user = attaching_user(g, i);
-    bool announces = user.n > 0 && symptoms.n > 0;
-    struct buf text CLEARED = BUF_EMPTY;
-    struct user_notice_content notice = {
-        .about = incident_id(i),
-        .about_label = "incident",
-        .reason = USER_NOTICE_UPDATE,
-        .title = arena_fmt(a, "%s: " STR_FMT, announces ? "Cause found" : "Update", STR_ARG(title)),
-        .url = link_url(g, "incidents", incident_id(i), NULL, false, a)};
-
-    if (announces)
-        buf_add_fmt(&text,
-                    STR_FMT " is handling it, with %zu attached incident%s. Alerts that are new or "
-                            "outlast the cause still page.",
-                    STR_ARG(user), symptoms.n, symptoms.n == 1 ? "" : "s");
-    take_texts(g, i, &text);
-    notice.summary = buf_str(&text);
-    *VEC_PUSH(&symptoms) = i;
-    if (text.n > 0)
-        update_deliver(g, &notice, &symptoms, announces, out);
-}
-
 void updates_send_due(struct global *g, struct incident *i, struct out *out)
 {
     const struct incident_action *d = first_waiting(g, i);
+    struct buf text CLEARED = BUF_EMPTY;
+    bool announces;
 
-    if (d != NULL && update_wait_ms(g, i) == 0 && may_send(g, i, d))
-        send_waiting(g, i, out);
+    if (d == NULL || update_wait_ms(g, i) > 0 || !may_send(g, i, d))
+        return;
+    announces = has_waiting_announcement(g, i);
+    take_texts(g, i, &text);
+    update_message_send(g, i, buf_str(&text), announces, out);
 }

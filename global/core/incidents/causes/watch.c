@@ -2,6 +2,7 @@
 
 #include "common/core/metrics/metrics_writer.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/incidents/causes/open_outages.h"
 #include "global/core/incidents/causes/outage_alarm.h"
 #include "global/core/incidents/causes/release.h"
 #include "global/core/incidents/causes/updates.h"
@@ -71,6 +72,7 @@ static void review_all(struct global *g, struct cause_watch *t, struct out *out)
         t->attached += review(g, t, i, out) && !i->facts.resolved;
         updates_send_due(g, i, out);
     }
+    open_outages_update(g);
 }
 
 void cause_watch_run(struct global *g, struct out *out)

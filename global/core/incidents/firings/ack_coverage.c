@@ -80,6 +80,12 @@ static uint64_t covering_acks(const struct global *g, const struct incident *i,
     return ret;
 }
 
+uint64_t ack_coverage_answers(const struct global *g, const struct incident *i,
+                              const struct report *report)
+{
+    return covering_acks(g, i, report, true);
+}
+
 static void set_covered(struct incident *i, struct report *report, uint64_t acks)
 {
     ack_list_count_firing(&i->facts.shared.acks, report->answers, -1);

@@ -30,6 +30,10 @@ void ack_coverage_review(struct global *g, struct incident *i);
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
+/* Returns the set of all acks that cover the report (see ack_bit), even if it is not firing. */
+uint64_t ack_coverage_answers(const struct global *g, const struct incident *i,
+                              const struct report *report);
+
 /* Returns whether the alert has resolved, but would continue its firing if it returned (M1). */
 bool report_is_in_gap(const struct global *g, const struct incident *i,
                       const struct report *report);

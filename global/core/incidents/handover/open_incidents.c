@@ -3,6 +3,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/page_text/alert_subject.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/config/display_name.h"
@@ -87,18 +88,24 @@ struct str open_incidents_count(const struct open_incidents *o, struct arena *a)
 static void add_state(const struct global *g, struct buf *b, const struct incident *i)
 {
     int64_t hours = answered_alerts_age_ms(g, i) / MS_PER_H;
-    struct str by = i->facts.resolved   ? str_from(i->forced_by)
-                    : incident_acked(i) ? ack_last_user(i)
-                                        : STR_EMPTY;
+    const struct incident_action *attachment = attachment_of(&i->facts);
+    struct str by = i->facts.resolved    ? str_from(i->forced_by)
+                    : !incident_acked(i) ? STR_EMPTY
+                    : attachment != NULL ? str_from(attachment->by)
+                                         : ack_last_user(i);
 
     if (i->facts.resolved)
         buf_add_fmt(b, "incident %.8s resolved manually", i->id);
+    else if (attachment != NULL && incident_acked(i))
+        buf_add_fmt(b, "attached to %s", attachment->text);
     else if (incident_acked(i) && ack_announced_snooze(i) != NULL)
         buf_add_str(b, STR("snoozed"));
     else
         buf_add_str(b, str_from(incident_state(i)));
     if (by.n > 0)
         buf_add_fmt(b, " by " STR_FMT, STR_ARG(user_display_name(node_config(g), by)));
+    if (attachment != NULL && !i->facts.resolved && !incident_acked(i))
+        buf_add_fmt(b, ", partly attached to %s", attachment->text);
     if (hours > 0) {
         buf_add_str(b, STR(", firing for "));
         duration_add(b, hours * MS_PER_H);

@@ -80,6 +80,16 @@ static void unlist_ended_alerts(const struct global *g, const struct incident *i
     }
 }
 
+/* R13: a snooze does not shorten an attachment, and an attachment does not shorten a snooze. */
+static bool has_other_kind_of_snooze(const struct incident *i, const struct ack *snooze)
+{
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if (!a->revoked && a->snooze_ms > 0 && ack_is_attachment(a) != ack_is_attachment(snooze))
+            return true;
+    }
+    return false;
+}
+
 /* Records the firings that a new ack covers (rule M3). */
 static void set_coverage(const struct global *g, const struct incident *i, struct ack *a,
                          struct answer_scope scope, bool late)
@@ -100,8 +110,9 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
                              ? scope.message->sent_wall_ms
                              : scope.sent_wall_ms;
     a->gaps = shared->ends.gaps;
-    a->only_extends = a->snooze_ms > 0 && ack_list_has_snooze(&shared->acks) &&
-                      ack_coverage_lacks_any(g, i, &a->firings, false);
+    a->only_extends =
+        a->snooze_ms > 0 && ack_list_has_snooze(&shared->acks) &&
+        (has_other_kind_of_snooze(i, a) || ack_coverage_lacks_any(g, i, &a->firings, false));
     a->bounded = a->lists_episodes = i->system == NULL && a->firings.rows.n < CURSORS_MAX;
     a->run = shared->at.run;
     /* An earlier message does not answer the current page about new alerts. */

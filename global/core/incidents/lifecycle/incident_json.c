@@ -36,6 +36,8 @@ static const struct json_field row_only_fields[] = {
     FIELD("group_wait_restarted", group_wait.has_restarted, .optional = true),
     FIELD("paused_at_ms", paused_wall_ms, .optional = true),
     FIELD("cause_gone_at_ms", outage.cause_gone_wall_ms, .optional = true),
+    FIELD("joined_site", outage.joined_site, .optional = true),
+    FIELD("joined_at_ms", outage.joined_wall_ms, .optional = true),
     FIELD("suppressed_moved", standings.moved, .optional = true),
     FIELD("rule", rule_name),
     FIELD("title", title),

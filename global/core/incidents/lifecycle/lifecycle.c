@@ -255,6 +255,11 @@ void incident_affect_site(struct global *g, struct incident *i, struct str site,
     bool urgent = i->throttle.urgent;
 
     if (incident_add_site(i, site)) {
+        if (system_alert_is_outage(i->system)) {
+            free(i->outage.joined_site);
+            i->outage.joined_site = xstrndup(site.p, site.n);
+            i->outage.joined_wall_ms = node_now(g).wall_ms;
+        }
         incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
         /* Unlike other timeline entries, a new site does not bypass the throttle. */
         i->throttle.urgent = urgent;

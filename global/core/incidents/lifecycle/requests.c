@@ -177,7 +177,7 @@ static void prepare_request(const struct global *g, const struct incident *i,
     /* The policy sends the pages for an escalation and for a new team. */
     d->n =
         action_is(d, ACTION_RESPONDER) || action_target(d) == NAMES_USER ? next_number(g, d->n) : 0;
-    action_add_known_answers(i, d);
+    action_add_known_answers(i, d, 0);
 }
 
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)

@@ -75,6 +75,7 @@ void incident_free(struct incident *i)
     free(i->title);
     system_alert_free(i->system);
     free(i->terminal);
+    free(i->outage.joined_site);
     forced_alerts_clear(&i->forced_alerts);
     free(i->forced_by);
     free(i->forced_comment);

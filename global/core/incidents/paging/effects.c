@@ -86,27 +86,42 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     return any;
 }
 
+/* M4: a run that the answers had stopped stays stopped if other answers remain, so that a firing
+ * that is suppressed or in a gap begins a new run when it returns. */
+static void end_acks(struct incident *i, uint64_t acks)
+{
+    bool had_stopped_run = incident_acked(i);
+
+    if (had_stopped_run)
+        facts_cancel_pending_pages(&i->facts);
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if ((acks & ack_bit(&i->facts.shared.acks, a)) != 0)
+            facts_end_answer(&i->facts, a);
+    }
+    if (had_stopped_run)
+        facts_answers_end_run(&i->facts);
+}
+
 void incident_expire_acks(struct global *g, struct incident *i, uint64_t acks, struct str who,
                           const char *why, struct out *out)
 {
     struct answer_end end = answer_end_of(i, who, why);
     size_t uncovered = i->facts.shared.new_alerts.n;
+    bool had_firings = ack_list_covers_unsuppressed(&i->facts.shared.acks), uncovers;
     const struct ack *newest = NULL;
 
-    if (end.had_stopped_run)
-        facts_cancel_pending_pages(&i->facts);
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
         if (a->revoked || (acks & ack_bit(&i->facts.shared.acks, a)) == 0)
             continue;
-        facts_end_answer(&i->facts, a);
         if (newest == NULL || ack_cmp(a, newest) > 0) {
             newest = a;
             end.key = str_from(a->id);
         }
     }
+    end_acks(i, acks);
     report_answer_end(g, i, &end, out);
-    if (incident_has_ack(i) && i->facts.shared.new_alerts.n == uncovered &&
-        !answers_leave_no_run(&i->facts.shared, end.had_stopped_run))
+    uncovers = incident_has_ack(i) ? i->facts.shared.new_alerts.n > uncovered : had_firings;
+    if (!uncovers && !answers_leave_no_run(&i->facts.shared, end.had_stopped_run))
         return;
     /* A remaining answer for other firings still stops the current run. In that run, the uncovered
      * firings would count as new, and would get the wait and the spacing of M2. They are due as
@@ -114,6 +129,17 @@ void incident_expire_acks(struct global *g, struct incident *i, uint64_t acks, s
     if (incident_acked(i))
         incident_reset_position(g, i, true, out);
     incident_restart_run(g, i, STR_EMPTY);
+}
+
+void incident_end_unneeded_acks(struct global *g, struct incident *i, uint64_t acks)
+{
+    bool had_stopped_run = incident_acked(i);
+
+    end_acks(i, acks);
+    ack_coverage_review(g, i);
+    if (answers_leave_no_run(&i->facts.shared, had_stopped_run))
+        incident_restart_run(g, i, STR_EMPTY);
+    incident_changed(g, i);
 }
 
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out)

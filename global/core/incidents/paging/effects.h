@@ -32,6 +32,8 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
  * are left without an answer. */
 void incident_expire_acks(struct global *g, struct incident *i, uint64_t acks, struct str who,
                           const char *why, struct out *out);
+/* Revokes a set of answers whose firings have ended or have another answer. */
+void incident_end_unneeded_acks(struct global *g, struct incident *i, uint64_t acks);
 /* Revokes an acknowledgement that could not be written to the database. The incident continues as
  * if the acknowledgement had never been given. */
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out);

@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/page_text/alert_subject.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/episodes.h"
@@ -309,8 +310,15 @@ struct str incident_unanswered_text(const struct global *g, const struct inciden
                                     struct arena *a)
 {
     const struct notice_page notice = {.event = NOTICE_ACKNOWLEDGED, .reason = STR_EMPTY};
+    const struct incident_action *d = attachment_of(&i->facts);
+    struct str attached = STR_EMPTY;
 
+    if (d != NULL && !i->facts.resolved)
+        attached = arena_fmt(
+            a, "The incident stays attached to %s, so it pages again if it outlasts that cause.",
+            d->text);
     if (i->facts.shared.new_alerts.n == 0)
-        return STR_EMPTY;
-    return unanswered_text(message_subject_of(g, i, &notice, a).unanswered, a);
+        return attached;
+    return sentences_join(unanswered_text(message_subject_of(g, i, &notice, a).unanswered, a),
+                          attached, a);
 }

@@ -42,6 +42,6 @@ struct notice_alert *listed_reports_copy(const struct listed_reports *l, struct 
 
 /* Returns the title and detail as pages show them, for other messages about the incident. */
 struct str incident_shown_title(const struct incident *i, struct arena *a);
-/* Returns the sentence about the alerts that the incident's answers do not cover, or "". */
+/* Returns the sentences about what the incident's answers do not cover or end, or "". */
 struct str incident_unanswered_text(const struct global *g, const struct incident *i,
                                     struct arena *a);

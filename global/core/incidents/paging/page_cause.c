@@ -114,3 +114,8 @@ struct str page_cause_in_digest(const struct global *g, const struct incident *i
     end = last_answer_end(g, i, scratch);
     return str_eq_c(end.who, ATTACHMENT_ACTOR) ? release_cause(&end, a) : STR_EMPTY;
 }
+
+bool page_cause_names_attachment(const struct incident *i, const struct reason *reason)
+{
+    return reason->kind == REASON_ACK_ENDED || attachment_of(&i->facts) != NULL;
+}

@@ -16,3 +16,5 @@ struct str page_cause(const struct global *g, const struct incident *i, const st
 /* The same for a line of a digest, which explains only the incident's part in an outage. */
 struct str page_cause_in_digest(const struct global *g, const struct incident *i,
                                 const struct reason *reason, struct arena *a);
+/* Returns whether that sentence names the incident's current or latest cause, if it has one. */
+bool page_cause_names_attachment(const struct incident *i, const struct reason *reason);

@@ -258,12 +258,19 @@ static struct notice_page *page_details(const struct global *g, const struct pag
     return page;
 }
 
+static struct str also_open_text(const struct global *g, const struct page *p, struct arena *a)
+{
+    return node_events(g)->other_outages_text(
+        g, p->incident, page_cause_names_attachment(p->incident, &p->reason), a);
+}
+
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a)
 {
     struct notice_page *page = page_details(g, p, a);
 
     service_page_continue(g, p, page, a);
     page->cause = page_cause(g, p->incident, &p->reason, page_request(p), a);
+    page->also_open = also_open_text(g, p, a);
     page->needs_reply_id = node_events(g)->needs_reply_id(g, p);
     return build_notice(g, p->incident, page, a);
 }
@@ -399,6 +406,7 @@ struct digest_entry page_digest_entry(const struct global *g, const struct page 
     struct digest_entry ret = entry_of(g, p->incident, page, a);
 
     page->cause = page_cause_in_digest(g, p->incident, &p->reason, a);
+    page->also_open = also_open_text(g, p, a);
     /* These pages must not get lost among the incidents that are only counted. */
     if (p->reason.kind == REASON_REQUEST || system_alert_is_manual(system) ||
         system_alert_is_outage(system))

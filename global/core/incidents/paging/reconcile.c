@@ -221,6 +221,8 @@ static bool end_expired_answers(struct global *g, struct incident *i, struct out
     /* I4: an answer on standby may have been for the report that has ended the gap. */
     if (acks_need_renewal(i) && node_events(g)->standby_acknowledge(g, i, out))
         return true;
+    if (node_events(g)->release_expired_attachment(g, i, out))
+        return true;
     if (incident_has_ack(i))
         facts = decide_facts(DECISION_INPUT(g, i, INPUT_WAKE_UP), RULES_AT_WAKE_UP);
     return incident_record(g, i, &facts, out);

@@ -86,10 +86,12 @@ struct incident_inhibition {
     struct inhibition_entry *entry; /* NULL if no rule concerns the incident. */
 };
 
-/* The timers for an attachment and for updates. They are not replicated. */
+/* The timers for an attachment, for updates and for the outage alarm. They are not replicated, and
+ * only the first three members are stored. */
 struct incident_outage {
-    /* Since when the cause has not qualified as a cause, or 0. Only this member is stored. */
-    int64_t cause_gone_wall_ms;
+    int64_t cause_gone_wall_ms; /* Since when the cause has not qualified as a cause, or 0. */
+    char *joined_site;          /* The site that joined the outage alarm last, or NULL. */
+    int64_t joined_wall_ms;
     int64_t release_mono_ms;     /* When the attachment is released if that continues, or 0. */
     int64_t update_wall_ms;      /* The time of the newest update that is known to be sent. */
     int64_t next_update_mono_ms; /* The next update waits until this time. */

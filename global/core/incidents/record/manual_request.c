@@ -28,9 +28,9 @@ static bool is_one_of(struct str s, const char *const *words)
 /* Rejects unknown fields, because a misspelled one would silently be missing from the page. */
 static int check_field_names(struct json_object *o, struct err *err)
 {
-    static const char *const names[] = {"title", "description", "severity", "labels",
-                                        "team",  "schedule",    "user",     "idempotency_key",
-                                        NULL};
+    static const char *const names[] = {"title",    "description", "severity", "labels",
+                                        "team",     "schedule",    "user",     "idempotency_key",
+                                        "as_cause", NULL};
 
     json_object_object_foreach(o, name, value)
     {
@@ -160,18 +160,19 @@ static int parse(struct json_object *o, struct str creator, struct str default_k
 {
     struct fields f = {.severity = STR("critical")};
     struct labels labels = {.v = NULL};
+    bool is_cause = false;
 
     if (check_field_names(o, err) < 0 ||
         JSON_GET(o, err, INTO("title", &f.title), INTO("description", &f.description),
                  INTO("severity", &f.severity), INTO_OBJECT("labels", &f.labels),
                  INTO("team", &f.team), INTO("schedule", &f.schedule), INTO("user", &f.user),
-                 INTO("idempotency_key", &f.key)) < 0)
+                 INTO("idempotency_key", &f.key), INTO("as_cause", &is_cause)) < 0)
         return err_wrap(err, "invalid request body");
     f.title = str_trim(f.title);
     f.description = str_trim(f.description);
     if (check_fields(&f, err) < 0 || read_labels(f.labels, a, &labels, err) < 0)
         return -EINVAL;
-    *ret = (struct manual_request){.title = arena_str(a, f.title)};
+    *ret = (struct manual_request){.title = arena_str(a, f.title), .is_cause = is_cause};
     ret->alert.labels = all_labels(&f, labels, creator, a);
     ret->alert.summary = f.description.n == 0
                              ? arena_fmt(a, SUMMARY_START STR_FMT ".", STR_ARG(creator))

@@ -16,6 +16,7 @@
 
 struct manual_request {
     struct str title;
+    bool is_cause; /* The creator is about to attach incidents to it, and needs no page. */
     struct system_alert alert; /* Only the labels and the summary are set. */
     /* A hash of the creator, the idempotency key and the contents. Because the contents count, a
      * key that is reused by accident cannot suppress a page. */

@@ -18,7 +18,7 @@ bool timeline_is_milestone(struct str what)
 {
     static const char *const milestones[] = {
         "opened", "reopened", "acknowledged", "unacknowledged", "resolved", "superseded",
-        "note",   "attached", "detached",     "cause",          "update"};
+        "note",   "attached", "detached",     "released",       "cause",    "update"};
 
     for (size_t n = 0; n < ARRAY_SIZE(milestones); n++) {
         if (str_eq_c(what, milestones[n]))

@@ -186,6 +186,7 @@ static const struct event_kind {
     {"reassigned", "reassigned", "", " reassigned the incident", " to "},
     {"attached", "attached", "", " attached the incident", " to "},
     {"detached", "taken back", "", " took the incident back from its cause"},
+    {"released", "attachment ended", "the attachment ended without a page", NULL, " because "},
     {"cause", "marked as cause", "", " attached other incidents to this incident", ": "},
     {"update", "update", "", " sent an update", ": "},
     {"note", "note", "", " added a note", ": "},

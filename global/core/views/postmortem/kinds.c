@@ -25,6 +25,7 @@ static const struct event_type {
     {"cause", POSTMORTEM_NOTE, false},
     {"attached", POSTMORTEM_NOTE, false},
     {"detached", POSTMORTEM_NOTE, false},
+    {"released", POSTMORTEM_NOTE, false},
     {"escalated", POSTMORTEM_REQUEST, true},
     {"reassigned", POSTMORTEM_REQUEST, true},
     {"responder", POSTMORTEM_REQUEST, false},

@@ -169,19 +169,39 @@ static void a_host_that_was_not_listed_pages(void **state UNUSED)
     world_clear(&w);
 }
 
-static void a_later_answer_takes_the_incident_back_without_a_page(void **state UNUSED)
+static void taking_an_incident_back_ends_the_attachment_without_a_page(void **state UNUSED)
 {
     struct world w;
 
     start_attached(&w);
     w.now.wall_ms -= 10 * MS_PER_S; /* The order of the answers does not depend on the clock. */
-    assert_answer(&w, act(&w, "Shop", "ack", ""), 200, "true");
+    assert_answer(&w, act(&w, "Shop", "takeback", ""), 200, "true");
     assert_false(is_attached(&w, "Shop"));
+    assert_answer(&w, act(&w, "Shop", "takeback", ""), 409, "not attached");
     resolve(&w, SWITCH);
     run(&w, 600);
     assert_int_equal(sent(&w, "//web/", PAGE), 1);
     assert_true(incident_acked(named(&w, "Shop")));
     world_clear(&w);
+}
+
+static void acknowledging_or_snoozing_leaves_the_incident_attached(void **state UNUSED)
+{
+    static const char *const answers[][2] = {
+        {"ack", ""}, {"snooze", "{\"duration\":\"1m\"}"}, {"snooze", "{\"duration\":\"1d\"}"}};
+
+    for (size_t n = 0; n < ARRAY_SIZE(answers); n++) {
+        struct world w;
+
+        start_attached(&w);
+        assert_answer(&w, act(&w, "Shop", answers[n][0], answers[n][1]), 200,
+                      "stays attached to Switch");
+        run(&w, 120);
+        assert_true(is_attached(&w, "Shop"));
+        resolve(&w, SWITCH);
+        assert_shop_pages_after(&w, 300);
+        world_clear(&w);
+    }
 }
 
 static void a_release_keeps_a_later_answer_for_other_alerts(void **state UNUSED)
@@ -401,7 +421,8 @@ int main(void)
         cmocka_unit_test(a_new_host_pages_and_leaves_the_fold),
         cmocka_unit_test(the_pages_of_an_attached_incident_name_its_cause),
         cmocka_unit_test(a_host_that_was_not_listed_pages),
-        cmocka_unit_test(a_later_answer_takes_the_incident_back_without_a_page),
+        cmocka_unit_test(taking_an_incident_back_ends_the_attachment_without_a_page),
+        cmocka_unit_test(acknowledging_or_snoozing_leaves_the_incident_attached),
         cmocka_unit_test(a_release_keeps_a_later_answer_for_other_alerts),
         cmocka_unit_test(unacknowledging_ends_the_attachment),
         cmocka_unit_test(an_attachment_outlasts_many_notes_and_a_restart),

@@ -11,7 +11,8 @@ static void attaching_sends_each_paged_person_one_message(void **state UNUSED)
 
     start_attached(&w);
     run(&w, 600);
-    assert_int_equal(sent(&w, "//db/", "alice is handling it, with 3 attached incidents"), 1);
+    assert_int_equal(sent(&w, "//db/", "alice is handling it at fra1, with 3 attached incidents"),
+                     1);
     assert_int_equal(sent(&w, "", UPDATE), 3);
     assert_int_equal(w.sent.n, 4 + 3);
     world_clear(&w);
@@ -27,7 +28,7 @@ static void attaching_also_notifies_a_team_that_was_not_paged_yet(void **state U
     run(&w, 70);
     (void)act(&w, "Switch", "update", TEXT_OF("booting"));
     run(&w, 5);
-    assert_int_equal(sent(&w, "//app/", ""), 1);
+    assert_int_equal(sent(&w, "//app/", ""), 2);
     assert_int_equal(sent(&w, "//app/", "Cause found: Switch"), 1);
     resolve(&w, SWITCH);
     run(&w, 305);
@@ -46,7 +47,7 @@ static void updates_within_a_minute_wait_and_are_sent_together(void **state UNUS
     run(&w, 55);
     assert_int_equal(sent(&w, "", UPDATE), 3);
     run(&w, 5);
-    assert_int_equal(sent(&w, "", "\"alice: two\\nalice: one\""), 3);
+    assert_int_equal(sent(&w, "", "\"alice: two\\nalice: one\\n"), 3);
     run(&w, 120);
     assert_int_equal(sent(&w, "", UPDATE), 6);
     assert_answer(&w, act(&w, "Switch", "update", "{}"), 400, "comment");
@@ -92,7 +93,7 @@ static void another_node_sends_the_waiting_update_of_a_failed_node(void **state 
     run_pair(p, 1, 150);
     assert_int_equal(sent(&p->v[0], "", UPDATE), 1);
     assert_int_equal(sent(&p->v[1], "", UPDATE), 1);
-    assert_int_equal(sent(&p->v[1], "//net/", "\"alice: two\""), 1);
+    assert_int_equal(sent(&p->v[1], "//net/", "\"alice: two\\n"), 1);
     pair_free(p);
 }
 

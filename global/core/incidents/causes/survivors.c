@@ -1,0 +1,123 @@
+#include "global/core/incidents/causes/survivors.h"
+
+#include "common/base/arrays.h"
+#include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
+#include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/incidents/firings/ack_coverage.h"
+#include "global/core/incidents/record/firing_by_site.h"
+#include "global/core/incidents/record/incident_table.h"
+
+struct incident *attachment_cause(const struct global *g, const struct incident *i)
+{
+    const struct incident_action *d = attachment_of(&i->facts);
+
+    return d != NULL ? incident_get(g, str_from(d->name)) : NULL;
+}
+
+static bool was_firing_at(const struct report *report, int64_t mono_ms)
+{
+    return !report_was_always_left_out(report) && report->firing.began_mono_ms <= mono_ms &&
+           (report->s.firing || report->firing.episode.to_mono_ms >= mono_ms);
+}
+
+struct outage_start outage_start_of(const struct global *g, const struct incident *cause,
+                                    int64_t attached_mono_ms)
+{
+    int64_t newest_ms = LONG_AGO_MS, first_ms = attached_mono_ms;
+    bool had_old = false, has_newer = false;
+    const struct report *report;
+
+    if (past_wall_to_mono(g, cause->opened_wall_ms) >= attached_mono_ms - OUTAGE_OLD_MS)
+        return (struct outage_start){.wall_ms = cause->opened_wall_ms};
+    TAILQ_FOREACH (report, &cause->reports, incident_link) {
+        if (was_firing_at(report, attached_mono_ms))
+            newest_ms = max_i64(newest_ms, report->firing.began_mono_ms);
+    }
+    TAILQ_FOREACH (report, &cause->reports, incident_link) {
+        bool is_old = report->firing.began_mono_ms < newest_ms - OUTAGE_OLD_MS;
+
+        has_newer |= !is_old && report->holds_open && report_is_pageable(report);
+        if (!was_firing_at(report, attached_mono_ms))
+            continue;
+        had_old |= is_old;
+        if (!is_old)
+            first_ms = min_i64(first_ms, report->firing.began_mono_ms);
+    }
+    if (!had_old)
+        return (struct outage_start){.wall_ms = cause->opened_wall_ms};
+    return (struct outage_start){node_now(g).wall_ms - (node_now(g).mono_ms - first_ms),
+                                 !has_newer};
+}
+
+int64_t outage_start_wall_ms(const struct global *g, const struct incident *cause)
+{
+    for (size_t n = cause->facts.actions.n; n-- > 0;) {
+        const struct incident_action *d = &cause->facts.actions.v[n];
+
+        if (action_is(d, ACTION_CAUSE))
+            return outage_start_of(g, cause, past_wall_to_mono(g, d->at_wall_ms)).wall_ms;
+    }
+    return 0;
+}
+
+struct attachment_answers attachment_answers_of(const struct global *g, const struct incident *i,
+                                                const struct incident *cause)
+{
+    const struct ack_list *l = &i->facts.shared.acks;
+    const struct ack *snooze = attachment_snooze(&i->facts);
+    struct attachment_answers ret = {.snoozes = 0};
+    int64_t old_wall_ms = INT64_MIN;
+
+    if (cause != NULL && snooze != NULL)
+        old_wall_ms = outage_start_of(g, cause, snooze->at_mono_ms).wall_ms - OUTAGE_OLD_MS;
+    VEC_EACH (l, const struct ack, a) {
+        if (a->revoked)
+            continue;
+        if (ack_is_attachment(a))
+            ret.snoozes |= ack_bit(l, a);
+        else if (a->at_wall_ms < old_wall_ms && !ack_coverage_is_total(i, a))
+            ret.old |= ack_bit(l, a);
+    }
+    return ret;
+}
+
+uint64_t survivor_answers(const struct global *g, const struct report *report,
+                          struct attachment_answers answers)
+{
+    const struct incident *i = report->incident;
+    uint64_t covering = report->answers.acks;
+
+    if (!report->holds_open && report_is_in_gap(g, i, report))
+        covering = ack_coverage_answers(g, i, report);
+    if ((covering & answers.snoozes) == 0 || (covering & answers.old) != 0)
+        return 0;
+    /* M3: an answer after the end of the snooze has replaced it, for example on standby. */
+    return ack_list_snooze_of(&i->facts.shared.acks, covering) != NULL ? covering : 0;
+}
+
+static bool has_survivor_at(const struct global *g, const struct firing_site *at,
+                            struct attachment_answers answers)
+{
+    for (const struct report *r = at->report; r != NULL; r = firing_index_next(r)) {
+        if (survivor_answers(g, r, answers) != 0)
+            return true;
+    }
+    return false;
+}
+
+void survivors_add_sites(const struct global *g, const struct incident *i, struct site_names *sites,
+                         struct arena *a)
+{
+    const struct attachment_answers answers = attachment_answers_of(g, i, attachment_cause(g, i));
+
+    VEC_EACH (&i->firing_sites, const struct firing_site, at) {
+        struct str name = str_from(at->site->name);
+
+        if (str_is_among(name, sites->v, sites->n) || !has_survivor_at(g, at, answers))
+            continue;
+        *ARENA_PUSH(a, sites) = arena_str(a, name);
+        qsort(sites->v, sites->n, sizeof(*sites->v), order_by_str);
+    }
+}
