@@ -19,7 +19,7 @@ QUICK_SIM="^scenario_|$(named sim 'oracle_.*' 'cuts_[0-9]+' verdicts)"
 PROGRAM_TESTS='^system_|^compat_|^upgrade_|^docs_'
 
 QUICK_SYSTEM=$(named system daemon durable peers receivers lone_global fast_failover standby incident_acts manual_incidents phone \
-    calendar heartbeats digest_web global_inhibition backup roles team_files sender_api import_accounts incident tutorial)
+    calendar heartbeats digest_web global_inhibition backup roles team_files sender_api import_accounts incident tutorial units)
 
 # The full tier runs these with sanitizers, because they reach the most I/O code, or feed outside data to a parser.
 SANITIZED=$(named system daemon life web followed_files identity pki_renew logins sso_provider_faults \
