@@ -6,6 +6,7 @@ import netns
 import yaml
 from cluster import Receiver, wait_for
 from hosts import FOLDER, blocks
+from sandboxes import check_sandbox
 
 GUIDE = "../team-leads/email-alerts.md"
 NAMES = "g1.example.org edge1.fra1.example.org edge2.fra1.example.org traps.fra1.example.org"
@@ -71,6 +72,9 @@ class DeviceHost:
             self.machine.run(command)
             self.wait_for_log(line)
             self.wait_for_message(status, "sw1: linkDown eth7")
+        self.machine.run("snmptrap -v3 -e 0x8000000001020304 -u tocsin -l authPriv -a SHA-256 -A change-me-auth -x AES -X change-me-priv "
+                         "traps.fra1.example.org '' .1.3.6.1.6.3.1.1.5.3 .1.3.6.1.2.1.2.2.1.2.9 s eth9")
+        self.wait_for_log("linkDown eth9")
 
     def upgrade_with_waiting_alerts(self, upgrade):
         machine, show_process = self.machine, "systemctl show --value -p MainPID tocsin-trap"
@@ -107,6 +111,7 @@ def follow_device_guide(machine, *, prefix, examples, upgrade, remove):
             host.receive_emails(prefix)
             host.receive_traps()
             host.upgrade_with_waiting_alerts(upgrade)
+            check_sandbox(machine, "tocsin-trap")
             machine.run(remove)
             assert machine.run("systemctl list-units --no-legend 'tocsin*'; find /usr /etc/systemd -name '*tocsin*'") == ""
         finally:

@@ -19,6 +19,7 @@ from cluster import Receiver, wait_for
 from device_host import follow_device_guide
 from first_use import Workstation, follow_backtest_guide, follow_tutorial, prometheus_with_past_alerts
 from hosts import FOLDER, ROOT, Machine, bare_system, blocks, debootstrap
+from sandboxes import follow_renewal_and_backup_guides
 from sysroot import Apt, Sysroot, run
 
 pytestmark = [
@@ -210,11 +211,21 @@ def test_the_installer(system):
     assert system.read("/etc/default/tocsin-edge") == "ARGS=--log.level=debug\n"
 
 
-@pytest.mark.parametrize("release", ["bookworm", "trixie"])
-def test_emails_and_traps_page_under_systemd(bare, unpacked, release):
-    machine = Machine(os.path.join(FOLDER, "trees"), f"devices-{release}", [str(unpacked), bare[release]])
+def machine_with_archive(name, system, unpacked):
+    machine = Machine(os.path.join(FOLDER, "trees"), name, [str(unpacked), system])
     machine.install("--no-install-recommends", "systemd-sysv", "dbus")
     machine.run("/opt/amd64/install")
+    return machine
+
+
+@pytest.mark.parametrize("release", ["bookworm", "trixie"])
+def test_renewal_and_backups_work_in_their_sandboxes(bare, unpacked, release):
+    follow_renewal_and_backup_guides(machine_with_archive(f"sandboxes-{release}", bare[release], unpacked))
+
+
+@pytest.mark.parametrize("release", ["bookworm", "trixie"])
+def test_emails_and_traps_page_under_systemd(bare, unpacked, release):
+    machine = machine_with_archive(f"devices-{release}", bare[release], unpacked)
     follow_device_guide(machine, prefix="/usr/local", examples="/usr/local/share/doc/tocsin/examples/mail",
                         upgrade="/opt/amd64/install", remove="/opt/amd64/install --remove")
 

@@ -23,6 +23,7 @@ from device_host import follow_device_guide
 from first_use import Workstation, follow_backtest_guide, follow_tutorial, prometheus_with_past_alerts
 from hosts import FOLDER, ROOT, Host, Machine, Tree, bare_system, blocks, debs, needs, netns, package
 from released import BY_VERSION
+from sandboxes import follow_renewal_and_backup_guides
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
 RELEASED = BY_VERSION["0.1.0"].commit  # This release has no packaging, so the test adds that of the next release.
@@ -411,6 +412,11 @@ def test_systemd_runs_the_units_as_they_ship(bare, new):
         m.power_off()
     finally:
         m.halt()
+
+
+def test_renewal_and_backups_work_in_their_sandboxes(bare, new):
+    machine = tree("sandboxes", [bare], new, new, "tocsin-edge", "tocsin-global", "tocsinctl", kind=Machine, more=["systemd-sysv", "dbus"])
+    follow_renewal_and_backup_guides(machine)
 
 
 def test_emails_and_traps_page_under_systemd(bare, new):
