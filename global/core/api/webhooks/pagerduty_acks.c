@@ -96,7 +96,8 @@ static int64_t last_escalation_request_wall_ms(const struct global *g, const str
     }
     timeline_gather(g, i, a, &entries);
     VEC_EACH (&entries, const struct gathered_entry, e) {
-        if (str_eq_c(e->event.what, "unacknowledged") && !str_eq_c(e->event.text, VIA_PAGERDUTY))
+        if (str_eq_c(e->event.what, ENTRY_ANSWER_ENDED) &&
+            !str_starts(e->event.key, STR(FOREIGN_END_KEY "pd-")))
             last = max_i64(last, e->event.at_wall_ms);
     }
     VEC_CLEAR(&entries);

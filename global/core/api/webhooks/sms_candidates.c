@@ -204,10 +204,11 @@ static struct last_texts last_texts_of(const struct global *g, const struct inci
     timeline_gather(g, i, a, &entries);
     VEC_EACH (&entries, const struct gathered_entry, e) {
         const struct receiver *r = target_receiver(node_config(g), e->event.who, NULL);
-        int64_t *last = STR_IS_ONE_OF(e->event.what, "paged", "page unconfirmed") ? &ret.page_ms
-                                                                                  : &ret.notice_ms;
+        int64_t *last = STR_IS_ONE_OF(e->event.what, ENTRY_PAGED, ENTRY_PAGE_UNCONFIRMED)
+                            ? &ret.page_ms
+                            : &ret.notice_ms;
 
-        if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->event.what, "told")))
+        if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->event.what, ENTRY_FOLLOWUP_SENT)))
             continue;
         for (size_t n = 0; n < r->n; n++) {
             if (integration_reached_number(g, i, arena_str(a, e->event.who).p, n, c, a))

@@ -34,7 +34,7 @@ static void report_answer_end(struct global *g, struct incident *i, const struct
                               struct out *out)
 {
     ack_coverage_review(g, i);
-    incident_add_entry_once(g, i, out, "unacknowledged", end->who, str_from(end->why), end->key);
+    incident_add_entry_once(g, i, out, ENTRY_ANSWER_ENDED, end->who, str_from(end->why), end->key);
     incident_log(i, out, "unacked");
     incident_changed(g, i);
 }
@@ -72,7 +72,7 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
                                   int64_t before_wall_ms, struct str who, const char *why,
                                   struct out *out)
 {
-    const struct answer_end end = answer_end_of(i, who, why);
+    struct answer_end end = answer_end_of(i, who, why);
     bool any = false;
 
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
@@ -81,9 +81,12 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
         facts_end_answer(&i->facts, a);
         any = true;
     }
-    if (any)
-        report_partial_end(g, i, &end, out);
-    return any;
+    if (!any)
+        return false;
+    end.key = arena_fmt(out_arena(out), FOREIGN_END_KEY STR_FMT "/" STR_FMT, STR_ARG(prefix),
+                        STR_ARG(end.key));
+    report_partial_end(g, i, &end, out);
+    return true;
 }
 
 /* M4: a run that the answers had stopped stays stopped if other answers remain, so that a firing
@@ -152,7 +155,7 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
     facts = decide_lost_answer(DECISION_INPUT(g, i, INPUT_POLICY), a);
     (void)incident_record(g, i, &facts, out);
     ack_coverage_review(g, i);
-    incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),
+    incident_add_entry_once(g, i, out, ENTRY_ANSWER_ENDED, str_from(a->user),
                             STR("the acknowledgement could not be saved to the database"), id);
     if (!incident_acked(i))
         incident_log(i, out, "ack refused");

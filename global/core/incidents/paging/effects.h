@@ -23,6 +23,10 @@ void incident_start_timers(const struct global *g, struct incident *i);
 
 /* ---- answers that end for a reason outside the facts ---- */
 
+/* The timeline key of an end at another service consists of this, the prefix of the IDs, a slash
+ * and the usual key. */
+#define FOREIGN_END_KEY "foreign/"
+
 /* Revokes the acknowledgements whose ID starts with `prefix` and that were given before
  * `before_wall_ms`. Returns false if no active acknowledgement matches. */
 bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct str prefix,

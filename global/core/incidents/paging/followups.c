@@ -456,7 +456,7 @@ static void on_accepted(struct global *g, struct followup_message *m, struct out
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
     if (m->event != NOTICE_REPLACED)
         incident_add_entry_at(
-            g, m->incident, out, "told", str_from(m->to->target),
+            g, m->incident, out, ENTRY_FOLLOWUP_SENT, str_from(m->to->target),
             arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
                       m->outgoing.duplicate_cause[0] != '\0' ? ", possible duplicate: " : "",
                       m->outgoing.duplicate_cause),

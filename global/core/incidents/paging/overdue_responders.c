@@ -49,7 +49,7 @@ static void on_finished(struct global *g, struct str about, bool sent, struct ou
     struct incident_action changed = *d;
     struct str name = responder_name(d, out_arena(out));
 
-    incident_add_entry_once(g, i, out, sent ? "told" : "not told", str_from(d->by),
+    incident_add_entry_once(g, i, out, sent ? ENTRY_FOLLOWUP_SENT : "not told", str_from(d->by),
                             arena_fmt(out_arena(out), STR_FMT " has not answered", STR_ARG(name)),
                             about);
     changed.overdue = true;

@@ -27,7 +27,7 @@ static struct timeline_event last_answer_end(const struct global *g, const struc
 
     timeline_gather(g, i, a, &all);
     VEC_EACH (&all, const struct gathered_entry, e) {
-        if (str_eq_c(e->event.what, "unacknowledged") && e->order_ms >= latest_ms) {
+        if (str_eq_c(e->event.what, ENTRY_ANSWER_ENDED) && e->order_ms >= latest_ms) {
             latest_ms = e->order_ms;
             last = e->event;
         }

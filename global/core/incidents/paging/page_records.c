@@ -65,7 +65,7 @@ void page_record_unconfirmed(struct global *g, struct page *p, struct out *out)
 {
     page_record_result(g, p, MESSAGE_UNCONFIRMED);
     if (!p->is_abandoned)
-        incident_add_entry_at(g, p->incident, out, "page unconfirmed", str_from(p->target),
+        incident_add_entry_at(g, p->incident, out, ENTRY_PAGE_UNCONFIRMED, str_from(p->target),
                               str_from(p->reason.text), p->sent);
     sent_pages_add_own(g, p, out);
 }
@@ -135,7 +135,7 @@ void page_records_review(struct global *g, struct incident *i, struct out *out)
          */
         if (!is_from_this_node(g, m))
             continue;
-        incident_add_entry_at(g, i, out, "page unconfirmed", str_from(m->recipient), STR_EMPTY,
+        incident_add_entry_at(g, i, out, ENTRY_PAGE_UNCONFIRMED, str_from(m->recipient), STR_EMPTY,
                               (struct timeline_place){m->sent_wall_ms, m->awaited->order_ms});
         message_facts_finish(&i->facts.messages, m, MESSAGE_UNCONFIRMED);
     }

@@ -180,7 +180,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
             KV("target", str_from(p->target)), KV("step", p->at.step + 1),
             KV("round", p->at.round + 1), KV("reason", str_from(p->reason.text)),
             KV("possible_duplicate", p->outgoing.duplicate_cause));
-    incident_add_entry_at(g, i, out, "paged", str_from(p->target), text, p->sent);
+    incident_add_entry_at(g, i, out, ENTRY_PAGED, str_from(p->target), text, p->sent);
     page_record_result(g, p, MESSAGE_ACCEPTED);
     facts_page_accepted(
         &i->facts,

@@ -17,6 +17,13 @@
  * many of the newest entries. */
 #define TIMELINE_PUBLISH_EVERY 16
 
+/* The kinds of entries from which answers are matched with messages. They are replicated codes, and
+ * must not change. The words that people read are in views/incidents/event_text.c. */
+#define ENTRY_PAGED "paged"
+#define ENTRY_PAGE_UNCONFIRMED "page unconfirmed"
+#define ENTRY_FOLLOWUP_SENT "told"
+#define ENTRY_ANSWER_ENDED "unacknowledged"
+
 struct global;
 struct incident;
 struct out;

@@ -314,7 +314,7 @@ static void gather_awaited_page(const struct message_fact *m, struct arena *a,
             return;
     }
     *VEC_PUSH(all) = (struct gathered_entry){.event = {.at_wall_ms = m->sent_wall_ms,
-                                                       .what = STR("page unconfirmed"),
+                                                       .what = STR(ENTRY_PAGE_UNCONFIRMED),
                                                        .who = who,
                                                        .text = STR_EMPTY},
                                              .order_ms = m->awaited->order_ms,

@@ -245,7 +245,7 @@ static void revoke_ended_ack(struct global *g, struct incident *i, const struct 
         return;
     facts_end_answer(&i->facts, a);
     incident_add_entry_once(
-        g, i, out, "unacknowledged", a->snooze_ms > 0 ? STR(SNOOZE_ACTOR) : STR("ack_timeout"),
+        g, i, out, ENTRY_ANSWER_ENDED, a->snooze_ms > 0 ? STR(SNOOZE_ACTOR) : STR("ack_timeout"),
         a->snooze_ms > 0 ? STR("the snooze ended while the site was on standby")
                          : STR("the acknowledgement timed out while the site was on standby"),
         str_from(a->id));

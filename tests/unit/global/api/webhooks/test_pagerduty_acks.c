@@ -552,8 +552,9 @@ static void an_ack_covers_only_the_paged_alerts(void **state UNUSED)
 
 static void a_late_acknowledgement_does_not_override_a_later_action(void **state)
 {
-    static const char *const actions[][2] = {
-        {"unack", ""}, {"escalate", ""}, {"reassign", "{\"team\":\"db\"}"}};
+    static const char *const actions[][2] = {{"unack", "{\"comment\":\"at PagerDuty\"}"},
+                                             {"escalate", ""},
+                                             {"reassign", "{\"team\":\"db\"}"}};
     static const char config[] =
         "receivers: [{name: pd, pagerduty_configs: [{routing_key: k, url: 'http://pd/'}]}]\n"
         "teams:\n"
