@@ -83,6 +83,13 @@ void redactor_add_parts(struct redactor *r, struct str text)
     add_tokens(r, text);
 }
 
+/* A mail server may change the case of an address. */
+static bool starts_with_secret(struct str text, struct str secret)
+{
+    return str_starts(text, secret) || (str_eq_nocase(str_sub(text, 0, secret.n), secret) &&
+                                        str_find_char(secret, '@') < secret.n);
+}
+
 /* Returns the length of the longest secret at the start of text, or 0. */
 static size_t secret_at(const struct redactor *r, struct str text)
 {
@@ -91,7 +98,7 @@ static size_t secret_at(const struct redactor *r, struct str text)
     for (size_t i = 0; i < r->n; i++) {
         struct str secret = text.n >= TOKEN_BYTES_MIN ? str_sub(r->v[i], 0, text.n) : r->v[i];
 
-        if (secret.n > longest && str_starts(text, secret))
+        if (secret.n > longest && starts_with_secret(text, secret))
             longest = secret.n;
     }
     return longest;

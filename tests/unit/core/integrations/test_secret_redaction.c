@@ -82,10 +82,11 @@ static void an_error_does_not_quote_the_recipients_contacts(void **state UNUSED)
     notice.user = &ann;
     assert_int_equal(case_build(c, &notice), 0);
     assert_str_eq(
-        case_answer(c, 400, "text/plain",
-                    "ann: +491715550101, 491715550101, %2B491715550101, ann%40example.org")
+        case_answer(
+            c, 400, "text/plain",
+            "ann: +491715550101, 491715550101, %2B491715550101, ann%40example.org, Ann@EXAMPLE.org")
             .error,
-        "unexpected status code 400: ann: <secret>, <secret>, <secret>, <secret>");
+        "unexpected status code 400: ann: <secret>, <secret>, <secret>, <secret>, <secret>");
     case_free(c);
 }
 
