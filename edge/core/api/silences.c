@@ -266,9 +266,10 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
     }
     if (edge_store_is_failing(e) ||
         edge_store_queue_is_full(e, SILENCE_ROW_BYTES(r->body.n), now)) {
-        edge_reply_busy(out, r,
-                        "\"cannot save the silence because the database is failing or overloaded; "
-                        "retry later\"");
+        edge_reply_busy(
+            out, r,
+            "\"cannot save the silence because the disk is full, failing or overloaded; "
+            "retry later\"");
         return;
     }
     rc = silence_set_put(edge_silence_set(e), &s, now, &edge_modules(e)->silences->rand, &change,

@@ -32,7 +32,8 @@ static int check_node(const struct global *g, const struct edit_change *change, 
                       "again, or use another node",
                       node_name(g));
     if (node_context(g)->failing)
-        return REJECT(503, err, "global node %s cannot write to its database; use another node",
+        return REJECT(503, err,
+                      "global node %s cannot write to its disk; free up space, or use another node",
                       node_name(g));
     return 0;
 }
