@@ -100,7 +100,15 @@ static void remember(struct departed_users *t, struct str name, struct out *out)
         store(u, out);
 }
 
-static void review(const struct global *g, struct departed_users *t, struct out *out)
+/* The hour can end while a node is down. In a cluster, the other nodes know better whether it did.
+ */
+static bool has_returned_too_late(const struct global *g, const struct known_user *u)
+{
+    return node_config(g)->nodes_n <= 1 && u->absent_wall_ms != 0 &&
+           node_now(g).wall_ms - u->absent_wall_ms >= DEPARTURE_MS;
+}
+
+static void review(struct global *g, struct departed_users *t, struct out *out)
 {
     const struct global_config *c = node_config(g);
 
@@ -116,6 +124,8 @@ static void review(const struct global *g, struct departed_users *t, struct out 
 
         if (is_absent == (u->absent_wall_ms != 0))
             continue;
+        if (has_returned_too_late(g, u))
+            departure_record(g, str_from(u->name), out);
         u->absent_wall_ms = is_absent ? node_now(g).wall_ms : 0;
         store(u, out);
     }

@@ -86,3 +86,11 @@ def test_a_short_absence_changes_nothing(company):
     company.let_pass(61)
     assert company.next_pages("storage") == [f"sms/{OLD_PHONE}"]
     assert company.call("g1", "GET", calendar).status == 200
+
+
+def test_the_hour_can_end_while_the_node_is_down(company):
+    company.roll_out_erin(None)
+    company.define_erin(NEW_PHONE)
+    company.save()
+    company.let_pass(61)
+    assert company.next_pages("storage") == [f"sms/{NEW_PHONE}"]
