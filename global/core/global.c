@@ -574,6 +574,7 @@ static void on_report(struct global *g, struct report *report, enum report_chang
 
 static const struct global_events events = {
     .on_table_full = incident_on_table_full,
+    .on_earlier_database = incident_on_earlier_database,
     .on_report = on_report,
     .on_past_episode = incident_on_past_episode,
     .on_heir = incident_on_heir,

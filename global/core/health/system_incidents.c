@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/monitoring/expiry_bands.h"
+#include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/paging_duty_lease.h"
@@ -20,6 +21,7 @@
 #define OPT_OUT_ALERTNAME "TocsinContactUnreachable"
 #define STORE_ALERTNAME "TocsinStoreFailing"
 #define DATA_LOST_ALERTNAME "TocsinDataLost"
+#define DATA_LOST_RULE "data-lost"
 /* The edges move paging duty away from a node with failing storage within this time. */
 #define DUTY_MOVE_MS (3 * DUTY_LEASE_MS)
 #define MONITOR_REMOVED "the heartbeat monitor was removed from the configuration"
@@ -352,7 +354,28 @@ void incident_on_data_loss(struct global *g, struct out *out)
     if (node_config(g)->nodes_n <= 1)
         (void)incident_update_system(
             g, arena_fmt(a, DATA_LOST_ALERTNAME "\xff%s", node_context(g)->boot), &alert,
-            STR("data-lost"), arena_fmt(a, DATA_LOST_ALERTNAME " %s", node_name(g)), "", out);
+            STR(DATA_LOST_RULE), arena_fmt(a, DATA_LOST_ALERTNAME " %s", node_name(g)), "", out);
+}
+
+void incident_on_earlier_database(struct global *g, struct out *out)
+{
+    if (editing_is_on(&node_config(g)->editing))
+        incident_on_data_loss(g, out);
+}
+
+void data_loss_findings(const struct global *g, struct findings *f)
+{
+    for (const struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
+        if (!i->facts.resolved && i->system != NULL && strcmp(i->rule_name, DATA_LOST_RULE) == 0)
+            findings_add(f, CHECK_STORAGE, CHECK_WARNING,
+                         arena_fmt(f->arena,
+                                   "Restore the latest backup, or enter the changes again and "
+                                   "resolve incident %.8s.",
+                                   i->id)
+                             .p,
+                         "Global node %s has lost data, so the wrong people may be paged.",
+                         node_name(g));
+    }
 }
 
 /* ---- certificates ---- */

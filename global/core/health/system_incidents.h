@@ -5,6 +5,7 @@
 
 #include "common/base/str.h"
 
+struct findings;
 struct global;
 struct monitor;
 struct opt_out;
@@ -51,6 +52,10 @@ void incident_on_oncall_gap(struct global *g, struct str team, const char *day, 
 /* Opens an incident if the node has no peer from which it could recover its lost data. Only a user
  * or the restore of a backup ends that incident. */
 void incident_on_data_loss(struct global *g, struct out *out);
+/* The same for a loss that only an edge has revealed. The edges return everything but the edits. */
+void incident_on_earlier_database(struct global *g, struct out *out);
+/* Adds a warning to the status check while that incident is open. */
+void data_loss_findings(const struct global *g, struct findings *f);
 
 /* Updates the incidents for failing storage, expiring certificates and a rejected web configuration
  * after node_context.health has changed. Call it only after the node has started. */

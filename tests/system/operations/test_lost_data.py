@@ -1,5 +1,6 @@
 """A lone global node that has lost data raises an alarm, because no peer can give its edits back."""
 import os
+import shutil
 import signal
 from contextlib import closing
 from pathlib import Path
@@ -42,6 +43,7 @@ def test_the_alarm_advises_a_restore_and_the_restore_ends_it(world, share):
     start(world)
     wait_for("the alarm's page", PATIENCE_S, lambda: "TocsinDataLost" in world.pages())
     assert "tocsinctl restore" in world.pages()
+    assert "has lost data" in world.tocsinctl("status", check=False).stdout
 
     world.kill("g1", signal.SIGTERM)
     world.tocsinctl("restore", world.path("backups"), "--data", world.path("data-g1"), "--force")
@@ -66,4 +68,14 @@ def test_the_alarm_stays_until_a_user_resolves_it_and_a_later_loss_raises_it_aga
     world.kill("g1", signal.SIGTERM)
     truncate(world, 0)
     start(world)
+    assert len(alarms(world)) == 1
+
+
+def test_an_edge_reveals_that_the_data_directory_is_gone(world):
+    world.api("POST", f"incidents/{world.fire('storage')}/ack", {})
+    assert alarms(world) == []
+    world.kill("g1", signal.SIGTERM)
+    shutil.rmtree(world.path("data-g1"))
+    start(world)
+    wait_for("the alarm's page", PATIENCE_S, lambda: "TocsinDataLost" in world.pages())
     assert len(alarms(world)) == 1

@@ -47,6 +47,8 @@ struct global_events {
     /* A table has been full long enough to raise an alarm, or has stopped rejecting requests from
      * edges. */
     void (*on_table_full)(struct global *g, const char *what, bool full, struct out *out);
+    /* Another node has revealed that this node's database is new or out of date. */
+    void (*on_earlier_database)(struct global *g, struct out *out);
 
     /* ---- from sites/ ---- */
 

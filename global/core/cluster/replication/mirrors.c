@@ -4,6 +4,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/engine/epoch_step.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/node/rows.h"
 #include "global/core/cluster/replication/abridged_mirrors.h"
@@ -542,6 +543,14 @@ const struct mirror *mirror_own_after(const struct global *g, uint64_t since)
     return first;
 }
 
+/* Another node has a later version of this node's mirrors than its database. */
+static void overtake_earlier_database(struct global *g, uint64_t epoch, struct out *out)
+{
+    mirrors_new_epoch(g, epoch + 1, out);
+    if (!node_context(g)->regressed)
+        node_events(g)->on_earlier_database(g, out);
+}
+
 bool mirrors_check_reported_version(struct global *g, uint64_t epoch, uint64_t since,
                                     struct out *out)
 {
@@ -550,7 +559,7 @@ bool mirrors_check_reported_version(struct global *g, uint64_t epoch, uint64_t s
     if (epoch > t->epoch && epoch - t->epoch > EPOCH_JUMP_MAX)
         return false;
     if (epoch > t->epoch || (epoch == t->epoch && since > t->ver))
-        mirrors_new_epoch(g, epoch + 1, out);
+        overtake_earlier_database(g, epoch, out);
     return true;
 }
 
@@ -709,7 +718,7 @@ static enum mirror_receive_result receive(struct global *g, const struct mirror_
          * mirror. */
         if (w->epoch > node_modules(g)->mirrors->epoch ||
             (w->epoch == node_modules(g)->mirrors->epoch && w->ver > node_modules(g)->mirrors->ver))
-            mirrors_new_epoch(g, w->epoch + 1, out);
+            overtake_earlier_database(g, w->epoch, out);
         mirror_dispatch(g, w->origin, w->incident, w->body, out);
         return MIRROR_NEW;
     }

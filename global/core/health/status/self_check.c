@@ -26,6 +26,7 @@
 #include "global/core/health/status/drill_status.h"
 #include "global/core/health/status/failed_deliveries.h"
 #include "global/core/health/status/requests.h"
+#include "global/core/health/system_incidents.h"
 #include "global/core/incidents/paging/pages.h"
 #include "global/core/incidents/paging/targets.h"
 #include "global/core/oncall/rosters/fixed_recipients.h"
@@ -399,6 +400,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
     node_events(g)->add_button_findings(g, f);
     safety_net_findings(g, f);
     edit_alarms_findings(g, f);
+    data_loss_findings(g, f);
     check_receivers(g, f, w);
     check_credentials(g, f, w);
     findings_write(w, f);
