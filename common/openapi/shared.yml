@@ -85,6 +85,7 @@ paths:
         - {name: forwarded, in: query, description: "If false, a global node omits the forwarded alerts.", schema: *boolean}
         - {name: team, in: query, description: Makes a global node select the alerts of this team and those below it., schema: *text}
         - {name: hosts_of, in: query, description: Makes a global node select the alerts for the hosts of this incident., schema: *text}
+        - {name: q, in: query, description: "Words that must all occur in the label values or the summary, ignoring the case of ASCII letters.", schema: *text}
         - {name: newest_first, in: query, description: Sorts the active alerts by their start instead of their severity., schema: *boolean}
       responses:
         <<: *rejections
@@ -911,6 +912,7 @@ components:
         alerts: {type: integer, description: The number of matching alerts.}
         active: {type: integer, description: The number of matching alerts that are not suppressed.}
         local: {type: integer, description: The number of matching local alerts.}
+        searched: {type: boolean, description: True if the node has applied `q`. Otherwise absent.}
         matching_groups: *integer
         groups:
           type: array
@@ -943,6 +945,10 @@ components:
                     suppressed: *text
                     inhibited: {type: boolean, description: True if a rule of the global tier inhibits the alert. Otherwise absent.}
                     team: *text
+                    local_silence:
+                      type: object
+                      description: On a global node, a silence of the alert's site that suppresses it, if the site shares that silence.
+                      properties: {id: *text, created_by: *text, comment: *text, ends_at: *time, edge_url: *text}
                     local:
                       type: object
                       description: Present for a local alert, which opens no incident.

@@ -164,6 +164,9 @@ static int show_list(const struct cli_args *a, struct buf *path, const char *kin
     }
     if (!is_known)
         return cli_fail("site \"%s\" not found; run \"tocsinctl sites\" to list the sites", wanted);
+    if (strcmp(kind, "alerts") == 0 && str_trim(str_from(cli_get(a, "search"))).n > 0 &&
+        !am_flag_of(list.json, "searched", false))
+        cli_warn("this node runs an older release and has ignored --search");
     if (http.json)
         objects_print_json(&list);
     else
@@ -175,12 +178,17 @@ static void add_alert(struct json_object *rows, struct json_object *alert)
 {
     struct json_object *row = add_row(rows, json_find_nocase(alert, "labels"));
     struct json_object *local = json_find_nocase(alert, "local");
+    struct json_object *annotations = json_find_nocase(alert, "annotations");
     bool is_suppressed = am_length(am_list_of(alert, "silenced_by")) > 0 ||
                          am_text_of(alert, "suppressed").n > 0 ||
                          am_flag_of(alert, "inhibited", false);
 
     objects_merge(row, alert);
-    objects_set_text(row, "summary", am_text_of(json_find_nocase(alert, "annotations"), "summary"));
+    objects_set_text(row, "summary", am_text_of(annotations, "summary"));
+    objects_set_text(row, "runbook_link",
+                     am_text_of(annotations, am_text_of(annotations, "runbook_url").n > 0
+                                                 ? "runbook_url"
+                                                 : "runbook"));
     objects_set_text(row, "scope", local != NULL ? STR("local") : STR("pages"));
     objects_set_text(row, "state",
                      local != NULL   ? am_text_of(local, "state")
@@ -200,6 +208,7 @@ static void print_alerts(struct json_object *response)
         {"SUMMARY", {"summary"}},
         {"STARTED", {"starts_at"}, .kind = TABLE_INTERNAL},
         {"LABELS", {"labels"}, .kind = TABLE_INTERNAL},
+        {"RUNBOOK", {"runbook_link"}, .kind = TABLE_INTERNAL},
     };
     struct json_object *rows = json_object_new_array();
 
@@ -232,6 +241,7 @@ static int run_alerts(const struct cli_args *a)
     buf_add_str(&path, STR("/api/tocsin/v1/alerts?by=severity&groups=500&alerts=500"));
     for (size_t i = 0; i < n; i++)
         cli_path_add_param(&path, "filter", filters[i]);
+    cli_path_add_param(&path, "q", cli_get(a, "search"));
     add_label_filter(&path, a, "site");
     add_label_filter(&path, a, "severity");
     return show_list(a, &path, "alerts", print_alerts);
@@ -279,6 +289,12 @@ static const struct cli_option filter_options[] = {
     {.name = "severity", .value = "SEVERITY", .help = "Show only this severity"},
 };
 
+static const struct cli_option search_options[] = {
+    {.name = "search",
+     .value = "WORDS",
+     .help = "Show only alerts with all of these words in their label values or summary"},
+};
+
 static const struct cli_command commands[] = {
     {
         .name = "sites overview",
@@ -299,9 +315,10 @@ static const struct cli_command commands[] = {
         .text = "Lists up to 1,000 alerts, most severe first. KIND is \"pages\" for a forwarded\n"
                 "alert, and \"local\" for an alert that its site only shares. A warning names\n"
                 "each site whose local alerts are missing or out of date.\n\n"
-                "Example:\n"
+                "Examples:\n"
+                "  tocsinctl sites alerts --search nas1\n"
                 "  tocsinctl sites alerts --site fra1 --severity warning rack=r12",
-        .sets = {CLI_SET(filter_options), CLI_SET(cli_http_options)},
+        .sets = {CLI_SET(search_options), CLI_SET(filter_options), CLI_SET(cli_http_options)},
         .run = run_alerts,
     },
     {

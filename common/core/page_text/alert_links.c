@@ -26,7 +26,7 @@ static bool is_host_and_port(struct str s)
     return rest.n == 0 || (str_consume(&rest, ':') && str_to_u64(rest, &port));
 }
 
-static struct str safe_url(struct arena *a, struct str text)
+struct str alert_link_url(struct arena *a, struct str text)
 {
     struct str url = str_trim(text);
     struct str scheme = str_starts_nocase(url, STR("https")) ? STR("https://") : STR("http://");
@@ -50,14 +50,14 @@ static struct str safe_url(struct arena *a, struct str text)
 
 struct str alert_runbook_url(struct arena *a, struct labels annotations)
 {
-    struct str url = safe_url(a, labels_get(annotations, STR("runbook_url")));
+    struct str url = alert_link_url(a, labels_get(annotations, STR("runbook_url")));
 
-    return url.n > 0 ? url : safe_url(a, labels_get(annotations, STR("runbook")));
+    return url.n > 0 ? url : alert_link_url(a, labels_get(annotations, STR("runbook")));
 }
 
 struct str alert_graph_url(struct arena *a, struct str generator_url)
 {
-    return safe_url(a, generator_url);
+    return alert_link_url(a, generator_url);
 }
 
 static bool have_same_name(const struct notice_alert *x, const struct notice_alert *y)

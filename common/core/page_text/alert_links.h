@@ -8,6 +8,7 @@
 
 #define ALERT_URL_BYTES_MAX 4000 /* A longer runbook or graph URL does not become a link. */
 
+struct str alert_link_url(struct arena *a, struct str text);
 /* Reads the annotation `runbook_url`, or else `runbook`. */
 struct str alert_runbook_url(struct arena *a, struct labels annotations);
 struct str alert_graph_url(struct arena *a, struct str generator_url);

@@ -1,5 +1,6 @@
 #include "common/core/sharing/snapshot.h"
 
+#include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
 #include "common/base/utf8.h"
@@ -16,6 +17,11 @@ static const char *const states[SNAPSHOT_STATES] = {"active", "silenced", "inhib
 const char *snapshot_state_name(enum snapshot_state state)
 {
     return states[state];
+}
+
+uint64_t snapshot_silence_key(struct str id)
+{
+    return xxh64(id.p, id.n, 0);
 }
 
 struct str snapshot_text(struct str text)
@@ -62,8 +68,13 @@ void snapshot_record_add(struct buf *b, const struct snapshot_record *r)
     else
         json_put_i64(&w, "starts_ms", r->starts_wall_ms);
     json_put_nonempty(&w, "text", r->text);
+    json_put_nonempty(&w, "id", r->id);
+    if (r->link_set != 0)
+        JSON_PUT(&w, KV_HEX("link_set", r->link_set));
+    if (r->links.n > 0)
+        labels_put_json(&w, "links", r->links);
     if (r->kind == SNAPSHOT_SILENCE)
-        JSON_PUT(&w, KV("ends_ms", r->ends_wall_ms), KV("id", r->id), KV("matchers", r->matchers),
+        JSON_PUT(&w, KV("ends_ms", r->ends_wall_ms), KV("matchers", r->matchers),
                  KV("created_by", r->created_by));
     json_close_object(&w);
 }
@@ -85,6 +96,8 @@ static int check_record(const struct snapshot_record *r, struct err *err)
 
     LABELS_EACH (&r->labels, it)
         bytes += it->name.n + it->value.n;
+    LABELS_EACH (&r->links, it)
+        bytes += it->name.n + it->value.n;
     if (r->kind == SNAPSHOT_KINDS || r->state == SNAPSHOT_STATES)
         return err_set(err, -EINVAL, "a record has an unknown kind or state");
     if (is_count != (r->omitted > 0))
@@ -98,7 +111,7 @@ static int read_record(const struct json_view *o, struct arena *a, struct snapsh
                        struct err *err)
 {
     struct str kind = str_from(kinds[SNAPSHOT_ALERT]), state = str_from(states[SNAPSHOT_ACTIVE]);
-    const struct json_view *labels = NULL;
+    const struct json_view *labels = NULL, *links = NULL;
 
     if (!str_to_hex_u64(json_view_text(o, "key"), &r->key))
         return err_set(err, -EINVAL, "each record must be an object with a key");
@@ -106,12 +119,16 @@ static int read_record(const struct json_view *o, struct arena *a, struct snapsh
     if (JSON_GET(o, err, INTO("kind", &kind), INTO("state", &state), INTO_OBJECT("labels", &labels),
                  INTO("omitted", &r->omitted), INTO("starts_ms", &r->starts_wall_ms),
                  INTO("text", &r->text), INTO("ends_ms", &r->ends_wall_ms), INTO("id", &r->id),
-                 INTO("matchers", &r->matchers), INTO("created_by", &r->created_by)) < 0)
+                 INTO("matchers", &r->matchers), INTO("created_by", &r->created_by),
+                 INTO_HEX("link_set", &r->link_set), INTO_OBJECT("links", &links)) < 0)
         return -EINVAL;
     if (labels == NULL || labels->n > SNAPSHOT_LABELS_MAX ||
         !labels_read_view(labels, a, &r->labels))
         return err_set(err, -EINVAL, "labels: must be an object of at most %d strings",
                        SNAPSHOT_LABELS_MAX);
+    if (links != NULL && (links->n > SNAPSHOT_LINKS_MAX || !labels_read_view(links, a, &r->links)))
+        return err_set(err, -EINVAL, "links: must be an object of at most %d strings",
+                       SNAPSHOT_LINKS_MAX);
     r->labels.n = labels_sort(unconst(r->labels.v), r->labels.n); /* Removes empty values. */
     r->kind = index_of(kind, kinds, SNAPSHOT_KINDS);
     r->state = index_of(state, states, SNAPSHOT_STATES);

@@ -8,7 +8,9 @@
 
 #define SNAPSHOT_ALERTS_MAX 2000
 #define SNAPSHOT_SILENCES_MAX 500
-#define SNAPSHOT_BYTES_MAX MIB(1) /* For the encoded alerts and silences together. */
+#define SNAPSHOT_BYTES_MAX MIB(1)        /* For the encoded alerts and silences together. */
+#define SNAPSHOT_LINK_BYTES_MAX KIB(256) /* For the links, so that they displace no alert. */
+#define SNAPSHOT_LINKS_MAX 8             /* For one alert. */
 #define SNAPSHOT_TEXT_MAX 200
 #define SNAPSHOT_LABELS_MAX 100
 #define SNAPSHOT_RECORD_BYTES_MAX KIB(8)
@@ -18,6 +20,8 @@
 /* The daemon gives this queue separate connections. Otherwise a part could occupy the only idle
  * connection, and a lease renewal would have to wait for a TLS handshake. */
 #define SNAPSHOT_QUEUE "snapshots"
+
+#define SNAPSHOT_SOURCE_LINK "__source__"
 
 enum snapshot_kind {
     SNAPSHOT_ALERT,
@@ -43,9 +47,14 @@ struct snapshot_record {
     struct labels labels; /* For a silence, the result of snapshot_fixed_labels. */
     int64_t starts_wall_ms;
     struct str text; /* An alert's summary or a silence's comment. */
+    struct str id;   /* A silence's ID, or that of a silence that suppresses the alert. */
+    /* Alerts with the same links have the same nonzero `link_set`, and only one of them has the
+     * `links`. These are annotations, and the generator URL under the name SNAPSHOT_SOURCE_LINK. */
+    uint64_t link_set;
+    struct labels links;
     /* Only silences have the remaining members. */
     int64_t ends_wall_ms;
-    struct str id, matchers, created_by;
+    struct str matchers, created_by;
 };
 
 struct snapshot_part {
@@ -62,6 +71,7 @@ struct snapshot_part {
 };
 
 const char *snapshot_state_name(enum snapshot_state state);
+uint64_t snapshot_silence_key(struct str id);
 /* Shortens a text to SNAPSHOT_TEXT_MAX bytes. */
 struct str snapshot_text(struct str text);
 /* Returns the labels that the matchers require to have one exact value. */

@@ -10,6 +10,7 @@
 #include "common/core/sharing/snapshot.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
+#include "edge/core/sharing/links.h"
 
 #define SLICE_ALERTS 512
 #define CLASSES_MAX 2000 /* Further alerts are counted without their names. */
@@ -31,6 +32,7 @@ struct snapshot_scan {
     struct id_map class_by_key; /* The values are indexes plus 1. */
     size_t quota;               /* SIZE_MAX in the first pass. */
     size_t silence_bytes;
+    struct shared_links links;
     uint64_t next_fp;
     struct buf json;
 };
@@ -55,23 +57,33 @@ static bool encode(struct snapshot_scan *s, const struct snapshot_record *r)
     return s->json.n <= SNAPSHOT_RECORD_BYTES_MAX && r->labels.n <= SNAPSHOT_LABELS_MAX;
 }
 
-static void keep_encoded(struct snapshot_scan *s, const struct snapshot_record *r)
+/* Another alert takes over a set of links as soon as its carrier has resolved. The links themselves
+ * may contain a time, so they are updated as rarely as the summary. */
+static uint64_t alert_hash(const struct snapshot_record *r)
+{
+    return hash_mix(
+        hash_mix((uint64_t)r->starts_wall_ms * SNAPSHOT_STATES + r->state, hash_of(r->id)),
+        r->links.n > 0);
+}
+
+/* Keeps s->json. Its `link_bytes` don't count toward SNAPSHOT_BYTES_MAX. */
+static void keep_encoded(struct snapshot_scan *s, const struct snapshot_record *r,
+                         size_t link_bytes)
 {
     struct str json = arena_str(s->result.arena, buf_str(&s->json));
 
-    s->result.bytes += json.n;
-    *VEC_PUSH(&s->result) = (struct encoded_record){
-        .key = r->key,
-        .hash = r->kind == SNAPSHOT_ALERT ? (uint64_t)r->starts_wall_ms * SNAPSHOT_STATES + r->state
-                                          : hash_of(json),
-        .text_hash = hash_of(r->text),
-        .json = json};
+    s->result.bytes += json.n - link_bytes;
+    *VEC_PUSH(&s->result) =
+        (struct encoded_record){.key = r->key,
+                                .hash = r->kind == SNAPSHOT_ALERT ? alert_hash(r) : hash_of(json),
+                                .text_hash = hash_mix(hash_of(r->text), r->link_set),
+                                .json = json};
 }
 
 static void add_count(struct snapshot_scan *s, const struct snapshot_record *r)
 {
     if (r->omitted > 0 && encode(s, r))
-        keep_encoded(s, r);
+        keep_encoded(s, r, 0);
 }
 
 /* ---- silences ---- */
@@ -88,7 +100,7 @@ static bool may_share(const struct silence *s, const struct matchers *allowed, s
 static bool add_silence(struct snapshot_scan *s, const struct silence *silence, struct arena *a)
 {
     struct buf matchers CLEARED = BUF_EMPTY;
-    struct snapshot_record r = {.key = hash_of(silence->id),
+    struct snapshot_record r = {.key = snapshot_silence_key(silence->id),
                                 .kind = SNAPSHOT_SILENCE,
                                 .starts_wall_ms = silence->starts_wall_ms,
                                 .ends_wall_ms = silence->ends_wall_ms,
@@ -105,7 +117,7 @@ static bool add_silence(struct snapshot_scan *s, const struct silence *silence, 
         r.labels = snapshot_fixed_labels(&silence->sets[0], a);
     if (!encode(s, &r))
         return false;
-    keep_encoded(s, &r);
+    keep_encoded(s, &r, 0);
     return true;
 }
 
@@ -147,13 +159,34 @@ static enum snapshot_state state_of(const struct edge *e, const struct alert *a,
     return a->groups != NULL ? SNAPSHOT_MUTED : SNAPSHOT_ACTIVE;
 }
 
-static struct str summary_of(struct labels annotations)
+/* Returns the ID of the first silence of this site that suppresses the alert, or "". */
+static struct str silence_id_of(const struct edge *e, const struct snapshot_record *r,
+                                struct now now, struct arena *a)
 {
-    struct str text = labels_get(annotations, STR("summary"));
+    const struct silence *const *v;
+    size_t n = r->state == SNAPSHOT_SILENCED && edge_config(e)->federation->share.silences
+                   ? silence_set_match(edge_silence_set(e), r->labels, now, a, &v)
+                   : 0;
 
-    if (text.n == 0)
-        text = labels_get(annotations, STR("message"));
-    return snapshot_text(text.n > 0 ? text : labels_get(annotations, STR("description")));
+    for (size_t i = 0; i < n; i++) {
+        if (!silence_is_copy_id(v[i]->id))
+            return v[i]->id;
+    }
+    return STR_EMPTY;
+}
+
+/* s->json has the record without its links. */
+static void keep_with_links(struct snapshot_scan *s, struct snapshot_record *r,
+                            const struct alert *a, struct arena *scratch)
+{
+    const struct alert_strings strings = alert_strings(a, scratch);
+    size_t bytes = s->json.n;
+
+    shared_links_add(&s->links, r, strings.annotations, strings.generator_url,
+                     SNAPSHOT_RECORD_BYTES_MAX - bytes, scratch);
+    if (r->link_set != 0)
+        (void)encode(s, r);
+    keep_encoded(s, r, s->json.n - bytes);
 }
 
 static uint64_t class_key(const struct label v[2], enum snapshot_state state)
@@ -203,14 +236,15 @@ static void add_alert(struct snapshot_scan *s, const struct edge *e, const struc
     fits = c->listed < s->quota && s->result.alerts < SNAPSHOT_ALERTS_MAX &&
            s->result.bytes + c->record_bytes <= SNAPSHOT_BYTES_MAX;
     if (fits || c->record_bytes == 0) {
-        r.text = summary_of(alert_annotations(a, scratch));
+        r.text = snapshot_text(overview_summary(alert_annotations(a, scratch)));
+        r.id = silence_id_of(e, &r, now, scratch);
         if (!encode(s, &r))
             fits = false;
         else if (s->json.n > c->record_bytes)
             c->record_bytes = s->json.n;
     }
     if (fits && s->result.bytes + s->json.n <= SNAPSHOT_BYTES_MAX) {
-        keep_encoded(s, &r);
+        keep_with_links(s, &r, a, scratch);
         c->listed++;
         s->result.alerts++;
     } else {
@@ -254,6 +288,7 @@ static void clear_pass(struct snapshot_scan *s)
     encoded_snapshot_clear(&s->result);
     VEC_CLEAR(&s->classes);
     id_map_clear(&s->class_by_key);
+    shared_links_clear(&s->links);
     buf_clear(&s->json);
 }
 

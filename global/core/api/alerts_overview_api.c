@@ -78,6 +78,8 @@ static bool matches_query(const struct global *g, const struct walk *w,
             !(report_is_inhibited(report) || str_starts(cause, STR("inhibited:")))) &&
            (f->muted || !str_starts(cause, STR("muted:"))) &&
            api_filter_labels(&f->labels, report->s.labels) &&
+           (q->words_n == 0 ||
+            overview_finds(q, report->s.labels, overview_summary(report->s.annotations))) &&
            local_walk_selects(&w->local, q, team_of(g, report), report->s.labels) &&
            !report_is_duplicate(report, NULL);
 }
@@ -122,7 +124,7 @@ static bool count_slice(void *arg, void *walk, const struct overview_query *q,
         const struct report *report = c->next;
 
         c->next = report_next(report);
-        *cost += OVERVIEW_COST_SEEN;
+        *cost += OVERVIEW_COST_SEEN + q->words_n * OVERVIEW_COST_WORD;
         if (!matches_query(arg, w, q, report))
             continue;
         count_report(t, q, report);
@@ -190,6 +192,10 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
     json_put_str(w, "team", team_of(g, report)->name);
     put_silences(w, g, report);
     json_put_str(w, "suppressed", report_edge_cause(report));
+    if (str_starts(report_edge_cause(report), STR("silence:")))
+        local_silence_put(
+            w, report->stream,
+            str_sub(report_edge_cause(report), strlen("silence:"), report_edge_cause(report).n));
     json_put_flag(w, "inhibited", report_is_inhibited(report));
     json_close_object(w);
     return true;

@@ -21,6 +21,8 @@
 #define OVERVIEW_SPREAD_LEAST 3 /* minimum alerts per group when OVERVIEW_SPREAD is divided */
 #define OVERVIEW_SPREAD_MOST 20
 #define OVERVIEW_BY_MAX 8
+#define OVERVIEW_WORDS_MAX 8
+#define OVERVIEW_SEARCH_BYTES_MAX 200
 #define OVERVIEW_BYTES_MAX KIB(768)   /* response size limit; the last alert may exceed it */
 #define OVERVIEW_TEXT_MAX KIB(2)      /* longer annotation values are truncated */
 #define OVERVIEW_TEXTS_MAX KIB(16)    /* limit on the total size of one alert's annotations */
@@ -35,6 +37,7 @@
 #define OVERVIEW_COST_READ 1 /* extra cost if the alert's strings are read */
 #define OVERVIEW_COST_COUNTED 1
 #define OVERVIEW_COST_STATUS 8
+#define OVERVIEW_COST_WORD 4 /* extra cost for each word of a search */
 /* Polling clients get the cached response for this many times the duration of its walk. */
 #define OVERVIEW_REUSE_FACTOR 20
 
@@ -42,6 +45,8 @@ struct overview_query {
     struct api_filter filter; /* filter.arena holds all strings of the query */
     bool one;                 /* select only the alert with fingerprint `fp` */
     uint64_t fp;
+    struct str words[OVERVIEW_WORDS_MAX]; /* the words to search for */
+    size_t words_n;
     /* Parameters that only a global node uses. */
     bool local, forwarded; /* which of the sites' alerts to include */
     struct str team;       /* select only the alerts of this team and the teams below it */
@@ -57,6 +62,12 @@ struct overview_query {
     struct str name; /* the label whose values to complete, or "" to complete names */
     struct str like; /* substring that the results must contain */
 };
+
+/* Returns the annotation that the views show as an alert's summary, or "". */
+struct str overview_summary(struct labels annotations);
+/* Returns whether each word of the query is a part of a label's value or of the summary. The case
+ * of ASCII letters is ignored. */
+bool overview_finds(const struct overview_query *q, struct labels l, struct str summary);
 
 /* A tier-specific reference by which an alert can be looked up again. */
 struct overview_ref {

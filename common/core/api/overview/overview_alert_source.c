@@ -148,6 +148,10 @@ static void visit_alert(const struct overview_alerts *s, const struct overview_q
                         struct overview_tally *t, struct alert *a, struct now now,
                         struct arena *scratch, size_t *cost)
 {
+    *cost += q->words_n * OVERVIEW_COST_WORD;
+    if (q->words_n > 0 && !overview_finds(q, alert_labels(a, scratch),
+                                          overview_summary(alert_annotations(a, scratch))))
+        return;
     if (a->muting_generation != s->muting.generation) {
         cache_status(s, a, now, scratch);
         *cost += OVERVIEW_COST_STATUS;
@@ -164,7 +168,7 @@ static bool count_slice(void *arg, void *walk, const struct overview_query *q,
     struct walk *w = walk;
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     size_t until = *cost + API_SLICE_COST_MAX, n = BATCH;
-    bool texts = q->filter.labels.n > 0 || q->by_n > 0 || q->is_completion;
+    bool texts = q->filter.labels.n > 0 || q->words_n > 0 || q->by_n > 0 || q->is_completion;
     const struct inhibit *inhibit;
     uint64_t version = s->muted_by(s, &inhibit);
     struct alert *v[BATCH];

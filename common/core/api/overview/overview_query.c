@@ -39,6 +39,24 @@ static int read_names(struct str text, struct overview_query *q, struct str *ret
     return 0;
 }
 
+static int read_words(struct str text, struct overview_query *q, struct str *ret_error)
+{
+    struct str rest = text, word;
+
+    while (rest.n > 0 && str_split(&rest, ' ', &word)) {
+        if (word.n == 0)
+            continue;
+        if (q->words_n == OVERVIEW_WORDS_MAX || text.n > OVERVIEW_SEARCH_BYTES_MAX) {
+            *ret_error =
+                arena_fmt(q->filter.arena, "the search is too long (maximum %d words and %d bytes)",
+                          OVERVIEW_WORDS_MAX, OVERVIEW_SEARCH_BYTES_MAX);
+            return -EINVAL;
+        }
+        q->words[q->words_n++] = word;
+    }
+    return 0;
+}
+
 int overview_query_parse(struct overview_query *q, struct str query, bool completes,
                          enum matcher_mode mode, struct str *ret_error)
 {
@@ -63,7 +81,8 @@ int overview_query_parse(struct overview_query *q, struct str query, bool comple
     q->is_completion = completes;
     q->name = http_param_get(&p, "name");
     q->like = http_param_get(&p, "like");
-    if ((r = read_names(http_param_get(&p, "by"), q, ret_error)) < 0 ||
+    if ((r = read_words(http_param_get(&p, "q"), q, ret_error)) < 0 ||
+        (r = read_names(http_param_get(&p, "by"), q, ret_error)) < 0 ||
         (r = read_number(&p, "groups", GROUPS_DEFAULT, q->filter.arena, &q->groups, ret_error)) < 0)
         return r;
     q->spread = http_param_get(&p, "alerts").n == 0;

@@ -98,6 +98,8 @@ static void add_groups(struct overview *o, const struct overview_source *s, stru
     json_put_u64(w, "active", o->tally.active);
     if (o->query.local)
         json_put_u64(w, "local", o->tally.local);
+    if (o->query.words_n > 0)
+        json_put_bool(w, "searched", true);
     json_put_u64(w, "matching_groups", o->tally.n);
     json_key_array(w, "groups");
     for (size_t i = 0; i < best.n && w->out->n < OVERVIEW_BYTES_MAX; i++) {

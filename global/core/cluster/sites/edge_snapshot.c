@@ -10,7 +10,8 @@
 
 struct packed_record {
     int64_t starts_wall_ms, ends_wall_ms;
-    uint16_t bytes, labels_n;
+    uint64_t link_set;
+    uint16_t bytes, labels_n, links_n;
     char strings[]; /* Each string follows its length, which is a uint16_t. */
 };
 
@@ -36,8 +37,8 @@ static struct str read_string(const char **at)
 static struct packed_record *pack(const struct snapshot_record *r)
 {
     const struct str fixed[FIXED_STRINGS] = {r->text, r->id, r->matchers, r->created_by};
-    size_t bytes =
-        sizeof(struct packed_record) + (FIXED_STRINGS + 2 * r->labels.n) * sizeof(uint16_t);
+    size_t bytes = sizeof(struct packed_record) +
+                   (FIXED_STRINGS + 2 * (r->labels.n + r->links.n)) * sizeof(uint16_t);
     struct packed_record *p;
     char *at;
 
@@ -45,13 +46,17 @@ static struct packed_record *pack(const struct snapshot_record *r)
         bytes += fixed[i].n;
     LABELS_EACH (&r->labels, it)
         bytes += it->name.n + it->value.n;
+    LABELS_EACH (&r->links, it)
+        bytes += it->name.n + it->value.n;
     p = xmalloc(bytes);
-    *p = (struct packed_record){r->starts_wall_ms, r->ends_wall_ms, (uint16_t)bytes,
-                                (uint16_t)r->labels.n};
+    *p = (struct packed_record){r->starts_wall_ms, r->ends_wall_ms,       r->link_set,
+                                (uint16_t)bytes,   (uint16_t)r->labels.n, (uint16_t)r->links.n};
     at = p->strings;
     for (size_t i = 0; i < FIXED_STRINGS; i++)
         at = write_string(at, fixed[i]);
     LABELS_EACH (&r->labels, it)
+        at = write_string(write_string(at, it->name), it->value);
+    LABELS_EACH (&r->links, it)
         at = write_string(write_string(at, it->name), it->value);
     return p;
 }
@@ -73,6 +78,8 @@ const struct snapshot_record *snapshot_entry_unpack(const struct snapshot_entry 
                                   .state = e->state,
                                   .omitted = e->omitted,
                                   .labels = {to->labels, e->packed->labels_n},
+                                  .link_set = e->packed->link_set,
+                                  .links = {to->links, e->packed->links_n},
                                   .starts_wall_ms = e->packed->starts_wall_ms,
                                   .ends_wall_ms = e->packed->ends_wall_ms};
     r->text = read_string(&at);
@@ -82,6 +89,10 @@ const struct snapshot_record *snapshot_entry_unpack(const struct snapshot_entry 
     for (size_t i = 0; i < r->labels.n; i++) {
         to->labels[i].name = read_string(&at);
         to->labels[i].value = read_string(&at);
+    }
+    for (size_t i = 0; i < r->links.n; i++) {
+        to->links[i].name = read_string(&at);
+        to->links[i].value = read_string(&at);
     }
     return r;
 }
@@ -132,6 +143,16 @@ const struct snapshot_entry *edge_snapshot_find(const struct edge_snapshot *s, u
     return i < s->n && s->v[i].key == key ? &s->v[i] : NULL;
 }
 
+const struct snapshot_entry *edge_snapshot_find_links(const struct edge_snapshot *s,
+                                                      uint64_t link_set)
+{
+    VEC_EACH (s, const struct snapshot_entry, e) {
+        if (e->has_links && e->packed->link_set == link_set)
+            return e;
+    }
+    return NULL;
+}
+
 void edge_snapshot_put(struct edge_snapshot *s, const struct snapshot_record *r)
 {
     size_t i = position_of(s, r->key);
@@ -146,6 +167,7 @@ void edge_snapshot_put(struct edge_snapshot *s, const struct snapshot_record *r)
         .key = r->key,
         .packed = pack(r),
         .omitted = r->omitted,
+        .has_links = r->links.n > 0,
         .kind = (uint8_t)r->kind,
         .state = (uint8_t)r->state,
         .severity = (uint8_t)overview_rank(labels_get(r->labels, STR("severity")))};

@@ -11,8 +11,9 @@ struct snapshot_entry {
     struct packed_record *packed;
     unsigned omitted;
     uint8_t kind, state;
-    uint8_t severity; /* The result of overview_rank. */
-    bool inherited;   /* It comes from an earlier series, and the edge has not repeated it. */
+    uint8_t severity;   /* The result of overview_rank. */
+    bool inherited : 1; /* It comes from an earlier series, and the edge has not repeated it. */
+    bool has_links : 1;
 };
 
 struct edge_snapshot {
@@ -27,10 +28,11 @@ struct edge_snapshot {
     bool over_limit;   /* The data was discarded because of a limit. */
 };
 
-/* `record` points into `labels` and into the entry. */
+/* `record` points into the arrays and into the entry. */
 struct unpacked_record {
     struct snapshot_record record;
     struct label labels[SNAPSHOT_LABELS_MAX + 1];
+    struct label links[SNAPSHOT_LINKS_MAX];
 };
 
 void edge_snapshot_free(struct edge_snapshot *s);
@@ -41,6 +43,9 @@ void edge_snapshot_put(struct edge_snapshot *s, const struct snapshot_record *r)
 void edge_snapshot_remove(struct edge_snapshot *s, uint64_t key);
 void edge_snapshot_remove_inherited(struct edge_snapshot *s);
 const struct snapshot_entry *edge_snapshot_find(const struct edge_snapshot *s, uint64_t key);
+/* Returns the entry that carries this set of links, or NULL. */
+const struct snapshot_entry *edge_snapshot_find_links(const struct edge_snapshot *s,
+                                                      uint64_t link_set);
 /* Loads the record into the cache, because a walk by key visits scattered allocations. */
 void snapshot_entry_prefetch(const struct snapshot_entry *e);
 const struct snapshot_record *snapshot_entry_unpack(const struct snapshot_entry *e,

@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
+#include "common/core/page_text/alert_links.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
@@ -96,7 +97,7 @@ static bool decides_omitted(const struct overview_query *q, struct labels known)
         if (labels_get(known, m->name).n == 0)
             return false;
     }
-    return !needs_team(q) && !q->is_completion;
+    return !needs_team(q) && !q->is_completion && q->words_n == 0;
 }
 
 static struct str instance_of(const void *record)
@@ -123,6 +124,7 @@ static void count_record(const struct global *g, const struct local_walk *w,
 
     if ((r->omitted > 0 && !decides_omitted(q, r->labels)) ||
         !api_filter_labels(&q->filter.labels, r->labels) ||
+        !overview_finds(q, r->labels, r->text) ||
         !local_walk_selects(w, q, needs_team(q) ? team_owner(c, r->labels) : c->root, r->labels))
         return;
     t->alerts += n;
@@ -166,7 +168,7 @@ bool local_alerts_count(const struct global *g, struct local_walk *w,
             (!q->one || e->key == q->fp))
             count_record(g, w, q, t, it);
     }
-    *cost += u.n * COST_PER_ALERT;
+    *cost += u.n * (COST_PER_ALERT + q->words_n * OVERVIEW_COST_WORD);
     return site_next(site) == NULL;
 }
 
@@ -209,6 +211,55 @@ static void put_global_silences(struct json_writer *w, const struct global *g,
     json_close_array(w);
 }
 
+void local_silence_put(struct json_writer *w, const struct stream *of, struct str id)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        const struct snapshot_entry *e =
+            s->snapshot != NULL && id.n > 0
+                ? edge_snapshot_find(s->snapshot, snapshot_silence_key(id))
+                : NULL;
+        struct unpacked_record unpacked;
+        const struct snapshot_record *r;
+
+        if (e == NULL || e->kind != SNAPSHOT_SILENCE)
+            continue;
+        r = snapshot_entry_unpack(e, &unpacked);
+        json_key(w, "local_silence");
+        JSON_OBJECT(w, KV("id", r->id), KV("created_by", snapshot_text(r->created_by)),
+                    KV("comment", r->text), KV_TIME("ends_at", r->ends_wall_ms),
+                    KV("edge_url", edge_web_url(s)));
+        return;
+    }
+}
+
+/* Writes the summary and the links as those of a forwarded alert. An edge's URLs are checked again.
+ */
+static void put_annotations(struct json_writer *w, const struct stream *s,
+                            const struct snapshot_record *r)
+{
+    const struct snapshot_entry *carrier = r->link_set != 0 && r->links.n == 0
+                                               ? edge_snapshot_find_links(s->snapshot, r->link_set)
+                                               : NULL;
+    struct unpacked_record unpacked;
+    const struct labels links =
+        carrier != NULL ? snapshot_entry_unpack(carrier, &unpacked)->links : r->links;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct str source = STR_EMPTY;
+
+    json_key_object(w, "annotations");
+    json_put_nonempty(w, "summary", r->text);
+    LABELS_EACH (&links, it) {
+        if (str_eq(it->name, STR(SNAPSHOT_SOURCE_LINK)))
+            source = it->value;
+        else if (!str_eq(it->name, STR("summary")))
+            json_put_nonempty(w, arena_str(a, it->name).p, alert_link_url(a, it->value));
+    }
+    json_close_object(w);
+    json_put_nonempty(w, "generator_url", alert_link_url(a, source));
+}
+
 bool local_alert_write(const struct global *g, struct overview_ref ref, struct json_writer *w)
 {
     struct site_record at = find_record(g, ref);
@@ -222,10 +273,9 @@ bool local_alert_write(const struct global *g, struct overview_ref ref, struct j
     JSON_PUT(w, KV_HEX("fingerprint", r->key), KV_TIME("starts_at", r->starts_wall_ms),
              KV("team", team_owner(node_config(g), r->labels)->name));
     labels_put_json(w, "labels", r->labels);
-    json_key_object(w, "annotations");
-    json_put_nonempty(w, "summary", r->text);
-    json_close_object(w);
+    put_annotations(w, at.stream, r);
     put_global_silences(w, g, r);
+    local_silence_put(w, at.stream, r->id);
     json_key(w, "local");
     JSON_OBJECT(w, KV("state", snapshot_state_name(r->state)),
                 KV("edge_url", edge_web_url(at.stream)));

@@ -5,6 +5,7 @@
 #include "common/core/api/overview/overview.h"
 
 struct global;
+struct stream;
 struct team;
 
 /* The position of an overview in the local alerts. A zeroed struct is at the beginning. */
@@ -32,3 +33,6 @@ struct local_matches {
 };
 
 struct local_matches local_alerts_match(const struct global *g, const struct silence *s);
+
+/* Writes "local_silence" if an edge of the stream's site has shared the silence with this ID. */
+void local_silence_put(struct json_writer *w, const struct stream *of, struct str id);

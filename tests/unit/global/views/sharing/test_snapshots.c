@@ -463,6 +463,85 @@ static void parts_are_limited_and_are_not_contact(void **state UNUSED)
     assert_int_equal(send_part(fra_e1, true, RECORD("\"labels\":{}")), 507);
 }
 
+#define LINKS \
+    ",\"generatorURL\":\"http://prometheus/graph?g0.expr=up\",\"annotations\":{\"summary\":\"The " \
+    "fan is slow\"," \
+    "\"runbook_url\":\"https://ann:secret@wiki/fan\",\"dashboard\":\"https://grafana/d/" \
+    "1\",\"bad\":\"javascript:alert(1)\",\"note\":\"private\"}"
+
+static void each_alert_has_its_links_even_after_their_carrier_resolves(void **state UNUSED)
+{
+    post(0, "Fan", 3, FIRING LINKS);
+    for (unsigned resolved = 0; resolved < 3; resolved++) {
+        const char *body;
+
+        if (resolved > 0)
+            post(0, "Fan", resolved, RESOLVED);
+        run(10);
+        body = ALERTS("&filter=instance=h2");
+        assert_contains(body,
+                        "\"dashboard\":\"https://grafana/d/1\",\"runbook_url\":\"https://wiki/"
+                        "fan\"},\"generator_url\":\"http://prometheus/graph?g0.expr=up\"");
+        assert_lacks(body, "javascript");
+        assert_lacks(body, "private");
+    }
+}
+
+static void links_displace_no_alert_and_runbooks_come_first(void **state UNUSED)
+{
+    char name[16], members[1024];
+
+    for (int n = 0; n < 400; n++) {
+        (void)snprintf(name, sizeof(name), "A%d", n);
+        (void)snprintf(members, sizeof(members),
+                       FIRING ",\"annotations\":{\"runbook_url\":\"https://wiki/"
+                              "%d\",\"dashboard\":\"https://grafana/%0700d\"}",
+                       n, n);
+        post(0, name, 5, members);
+    }
+    run(90);
+    assert_contains(SITES(), "\"alerts\":2000,\"silences\":0,\"omitted_alerts\":0");
+    for (int n = 0; n < 400; n += 7) {
+        (void)snprintf(members, sizeof(members),
+                       "local=true&filter=instance=h4&filter=alertname=A%d", n);
+        assert_contains(get("/api/tocsin/v1/alerts", members), "https://wiki/");
+    }
+}
+
+static void the_node_checks_the_links_of_an_edge(void **state UNUSED)
+{
+    assert_int_equal(
+        send_part(fra_e1, true,
+                  RECORD("\"labels\":{\"alertname\":\"A\"},\"link_set\":\"0000000000000001\","
+                         "\"links\":{\"__source__\":\"data:x\",\"runbook_url\":\"javascript:x\","
+                         "\"summary\":\"https://x\"}")),
+        200);
+    assert_contains(ALERTS(""), "\"annotations\":{},\"silenced_by\"");
+}
+
+static void a_silenced_alert_names_the_author_and_the_reason(void **state UNUSED)
+{
+    post(0, "Fan", 1, FIRING);
+    post_as(0, "Down", "critical", 1, FIRING);
+    silence("Fan");
+    silence("Down");
+    run(10);
+    assert_contains(ALERTS("&filter=alertname=Fan"), "\"created_by\":\"ann\",\"comment\":\"c\"");
+    assert_contains(ALERTS("&filter=alertname=Down"), "\"created_by\":\"ann\",\"comment\":\"c\"");
+}
+
+static void words_search_the_label_values_and_the_summary(void **state UNUSED)
+{
+    post(0, "Fan", 3, FIRING LINKS);
+    post_as(0, "Down", "critical", 2, FIRING);
+    run(10);
+    assert_contains(ALERTS("&q=H1"), TOTAL(2));
+    assert_contains(ALERTS("&q=SLOW+h1"), TOTAL(1));
+    assert_contains(ALERTS("&q=h1&filter=severity=critical"), TOTAL(1));
+    assert_contains(ALERTS("&q=instance"), TOTAL(0));
+    assert_contains(ALERTS("&q=.*"), TOTAL(0));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 #define TEST_TWO_GROUPS(name) \
     cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, (char[]){"storage"})
@@ -485,6 +564,11 @@ int main(void)
         TEST(nothing_is_sent_during_a_backlog),
         TEST(nothing_is_sent_during_a_mass_reconnection),
         TEST(invalid_parts_change_nothing),
+        TEST(each_alert_has_its_links_even_after_their_carrier_resolves),
+        TEST(links_displace_no_alert_and_runbooks_come_first),
+        TEST(the_node_checks_the_links_of_an_edge),
+        TEST(a_silenced_alert_names_the_author_and_the_reason),
+        TEST(words_search_the_label_values_and_the_summary),
         TEST(parts_are_limited_and_are_not_contact),
     };
 
