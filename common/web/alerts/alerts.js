@@ -1,6 +1,7 @@
 /* The alerts view. It groups alerts as they are notified, or by labels that the user chooses, and keeps its filter
  * in the URL. The node counts the alerts and sends only the first few of each group, so the view stays small however
- * many alerts there are. An alert shows its summary and identifying labels until the user expands its group. */
+ * many alerts there are. An alert shows its summary, its identifying labels, and fixed columns for its site, team, age and
+ * runbook, until the user expands its group. */
 import { complete } from "../lib/complete.js";
 import { icon } from "../lib/icons.js";
 import { parseFragment } from "../frame/links.js";
@@ -19,7 +20,8 @@ import { badge, emptyState, heading, searchBox } from "../lib/ui.js";
  * @typedef {{id: string, created_by: string, comment: string, ends_at: string}} SilenceRef A silence that mutes an alert.
  * @typedef {{fingerprint: string, labels: Record<string, string>, annotations: Record<string, string>, starts_at: string,
  *   generator_url?: string, silenced_by: SilenceRef[], inhibited_by?: {fingerprint: string, alertname?: string}[], muted_by?: string[],
- *   suppressed?: string, inhibited?: boolean, local?: {state: string, edge_url: string}}} Alert
+ *   suppressed?: string, inhibited?: boolean, team?: string, local?: {state: string, edge_url: string},
+ *   local_silence?: SilenceRef & {edge_url: string}}} Alert
  * @typedef {{labels: Record<string, string>, receiver?: string, muted_by?: string[], alerts: number, active: number, severity: string,
  *   shown: Alert[], local?: number, omitted?: number}} Group
  * @typedef {{alerts: number, active: number, local?: number, matching_groups: number, groups: Group[]}} List
@@ -35,8 +37,10 @@ const SEVERITY_TONES = new Map([["critical", "critical"], ["page", "critical"], 
 const IDENTIFYING = ["alertname", "namespace", "pod", "instance", "host", "node", "site"];
 // These labels rarely help to find the failure, so they come last. The severity also has a badge.
 const INCIDENTAL = ["job", "endpoint", "prometheus", "uid", "severity"];
-const KEY_LABELS = 5, FIRST_ALERTS = 3; // The labels per line that are never cut off, and the alerts per group in a list of groups.
+const KEY_LABELS = 3, FIRST_ALERTS = 3; // The labels per line that are never cut off, and the alerts per group in a list of groups.
 const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups, or alerts per group, to request.
+const SITES = 100; // The same number when the groups are sites.
+const WRAPPED = 300; // The longest summary in which names wrap at their dots.
 // Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.
 const TOP_PX = 140, LINE_PX = 24;
 const REST_MS = 20; // Delay that lets the first groups appear before the rest are rendered.
@@ -49,6 +53,7 @@ const SLICE_MS = 8; // Longest time spent rendering before yielding to user inpu
 const last = { address: "", made: 0 };
 /** @type {Set<string>} The keys of the groups that the user has expanded. */
 const expanded = new Set();
+let areFiltersOpen = false; // On a narrow screen.
 
 /**
  * Builds the API query string from the view's parameters.
@@ -56,8 +61,8 @@ const expanded = new Set();
  * @returns {string}
  */
 export function query(address) {
-  const params = new URLSearchParams({ groups: address.get("groups") || String(GROUPS) });
-  for (const name of [...STATES, "receiver", "fingerprint", "alerts"]) if (address.get(name)) params.set(name, address.get(name) || "");
+  const params = new URLSearchParams({ groups: address.get("groups") || String(isBySite(address) ? SITES : GROUPS) });
+  for (const name of [...STATES, "q", "receiver", "fingerprint", "alerts"]) if (address.get(name)) params.set(name, address.get(name) || "");
   if (!edge) {
     for (const name of ["team", "hosts_of"]) if (address.get(name)) params.set(name, address.get(name) || "");
     params.set("local", String(address.get("kind") !== "paging"));
@@ -122,11 +127,11 @@ function chips(narrow, { labels, annotations }, names, differ) {
   // A rule's author mentions the important values in the description. In Kubernetes, the instance is usually just an exporter.
   const mentioned = new Set((annotations.description || "").split(/[^\w.:-]+|[.:](?!\w)/));
   /** @type {(name: string) => boolean} */
-  const isIncidental = name => INCIDENTAL.includes(name) || (name === "instance" && !!labels.namespace);
+  const isIncidental = name => INCIDENTAL.includes(name) || (name === "instance" && !!labels.namespace) || (!edge && name === "site");
   const useful = names.filter(name => !isIncidental(name));
   const preferred = new Set([...IDENTIFYING.filter(name => useful.includes(name)), ...useful.filter(name => mentioned.has(labels[name] || ""))]);
-  const ordered = [...new Set([...preferred, ...useful, ...names])];
-  const keys = Math.min(KEY_LABELS, differ ? Math.max(useful.length, 2) : preferred.size);
+  const ordered = [...new Set([...preferred, ...useful, ...names.filter(name => name !== "site"), ...names])];
+  const keys = Math.min(KEY_LABELS, differ ? useful.length || Math.min(names.filter(name => edge || name !== "site").length, 2) : preferred.size);
   return [ordered.slice(0, keys), ordered.slice(keys)].flatMap((part, n) => part.length ? [
     element("div", { class: n ? "labels other" : "labels", title: "Select a label to add it to the filter" },
       ...matchers.of(Object.fromEntries(part.map(name => [name, labels[name] || ""]))).map(one => element("a", { class: "chip", href: narrow([one]) }, one)))] : []);
@@ -140,9 +145,13 @@ function headlineOf(name, { annotations }) {
   return summaryBelow(name, annotations) || annotations.message || annotations.description || "";
 }
 
-/** @param {string} text */
+/**
+ * Lets a long name, such as a topic or a path, wrap after its dots and slashes.
+ * @param {string} text
+ */
 function headlineElement(text) {
-  return element("div", { class: "text headline", title: text }, text);
+  const parts = text.length <= WRAPPED && text.match(/.*?\S{16}[./]|.+/gs) || [text];
+  return element("div", { class: "text headline", title: text }, ...parts.flatMap(part => [element("wbr", {}), part]).slice(1));
 }
 
 /**
@@ -151,17 +160,20 @@ function headlineElement(text) {
  * @returns {(Node | string)[]}
  */
 function suppressionReasons(a) {
-  if (a.local && !a.silenced_by.length) return a.local.state === "active" ? [] : [nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, `${a.local.state} at its site`)];
+  /** @type {(s: SilenceRef) => (Node | string)[]} */
+  const author = s => [` by ${displayName(s.created_by)} until `, when(s.ends_at), s.comment && `: ${s.comment}`];
+  const atSite = a.local_silence && [nodeLink(a.local_silence.edge_url, `silences/${a.local_silence.id}`, "silenced at its site"), ...author(a.local_silence)];
+  if (a.local && !a.silenced_by.length && !atSite) return a.local.state === "active" ? [] : [nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, `${a.local.state} at its site`)];
   // On a global node, this is the reason that the alert's edge reported. The edge also reports its copy of a global silence.
   const [how = "", what = ""] = a.silenced_by.length && a.suppressed?.startsWith("silence:") ? [] : (a.suppressed || "").split(/:(.*)/s);
   /** @type {(Node | string)[][]} */
   const by = [
-    ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ` by ${displayName(s.created_by)} until `, when(s.ends_at),
-      s.comment && `: ${s.comment}`]),
+    ...a.silenced_by.map(s => [element("a", { href: `#/silences/${s.id}` }, "silenced"), ...author(s)]),
+    ...(atSite ? [atSite] : []),
     ...(a.inhibited_by || []).map(i => [element("a", { href: `#/alerts?fingerprint=${i.fingerprint}` }, `inhibited by ${i.alertname || "another alert"}`)]),
     ...(a.inhibited ? [["inhibited by another incident"]] : []),
     ...(a.muted_by || []).map(name => [`muted by time interval ${name}`]),
-    ...(how === "silence" ? [["silenced at its site"]] : how === "inhibited" ? [["inhibited by another alert"]]
+    ...(how === "silence" ? atSite ? [] : [["silenced at its site"]] : how === "inhibited" ? [["inhibited by another alert"]]
       : a.suppressed === "muted:group_wait" ? [["waiting for its route's group_wait"]] : how ? [[`muted by time interval ${what}`]] : []),
   ];
   return by.flatMap((one, n) => n ? [" · ", ...one] : one);
@@ -185,31 +197,61 @@ function reuseIfUnchanged(response, address) {
 }
 
 /**
- * Renders one alert: its summary, labels, age and action links, followed by its other annotations.
+ * Renders the columns of an alert. A missing value leaves its column empty, so that the others stay in place.
  * @param {Narrow} narrow
+ * @param {URLSearchParams} address
+ * @param {Alert} a
+ * @param {boolean} pages
+ */
+function columns(narrow, address, a, pages) {
+  const { site = "" } = a.labels, { team = "" } = a, runbook = link(a.annotations.runbook_url || a.annotations.runbook || "", "Runbook");
+  return element("div", { class: "alert-links" },
+    ...(edge ? [] : [
+      element("a", { class: "site-column", title: `Site ${site}`, href: narrow(matchers.of({ site })) }, site),
+      element("a", { class: "team-column", title: `Team ${team}`, href: urlWith(address, { team, alerts: "" }) }, team),
+      a.local ? element("span", { class: "soft", title: "This alert is not forwarded, so it opens no incident." }, "Local")
+        : pages ? element("strong", { title: "This alert is forwarded, and belongs to an incident." }, "Pages") : element("span", {})]),
+    age(a.starts_at), typeof runbook === "string" ? element("span", {}) : runbook,
+    element("a", { href: `#/silences/new?${matchers.filter(matchers.of(a.labels))}` }, "Silence"));
+}
+
+/**
+ * Renders one alert: its summary, labels and columns, followed by its other annotations and links.
+ * @param {Narrow} narrow
+ * @param {URLSearchParams} address
  * @param {Alert} a
  * @param {{labels: Record<string, string>, headline: string, description: string, single: boolean}} group The parts that the group already shows.
  * @returns {HTMLElement}
  */
-function row(narrow, a, group) {
-  const { summary: _, message: __, description, runbook_url: runbook, ...more } = a.annotations;
-  const headline = headlineOf(group.labels.alertname || "", a);
-  const why = suppressionReasons(a), exactly = matchers.filter(matchers.of(a.labels));
-  const links = element("div", { class: "alert-links" }, age(a.starts_at), element("a", { href: `#/silences/new?${exactly}` }, "Silence"),
-    a.local ? element("span", { class: "detail" }, nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, "View at edge"))
-      : element("a", { class: "detail", href: `#/history?${a.labels.site === undefined ? exactly : historyFilter(a.labels)}` }, "History"));
-  if (a.local) links.prepend(element("span", { class: "soft", title: "This alert is not forwarded, so it opens no incident." }, "Local"));
-  else if (!edge && !why.length) links.prepend(element("strong", { title: "This alert is forwarded, and belongs to an incident." }, "Pages"));
-  if (runbook) links.append(link(runbook, "Runbook"));
-  if (a.generator_url) links.append(element("span", { class: "detail" }, link(a.generator_url, "Source")));
-  const body = element("div", {});
-  if (headline !== group.headline) body.append(headlineElement(headline));
-  body.append(...chips(narrow, a, Object.keys(a.labels).filter(name => !Object.hasOwn(group.labels, name)), !group.single));
+function row(narrow, address, a, group) {
+  const { summary: _, message: __, description, ...more } = a.annotations;
+  const name = group.labels.alertname === undefined ? a.labels.alertname || "" : "";
+  const headline = headlineOf(group.labels.alertname || name, a), why = suppressionReasons(a);
+  const body = element("div", {}), tone = SEVERITY_TONES.get(a.labels.severity) || "neutral";
+  if (name) body.append(element("span", { class: "alert-name" }, ...(a.labels.severity ? [badge(a.labels.severity, tone), " "] : []),
+    element("a", { href: narrow(matchers.of({ alertname: name })) }, name)));
+  if (headline && headline !== group.headline) body.append(headlineElement(headline));
+  body.append(...chips(narrow, a, Object.keys(a.labels).filter(label => !Object.hasOwn(group.labels, label) && label !== "alertname"), !group.single && !name));
   if (description && oneLine(description) !== oneLine(headline) && description !== group.description) body.append(element("div", { class: "text soft detail" }, description));
-  for (const [name, text] of Object.entries(more)) body.append(element("div", { class: "text soft detail" }, `${name}: `, link(text, text)));
+  for (const [key, text] of Object.entries(more)) body.append(element("div", { class: "text soft detail" }, `${key}: `, link(text, text)));
+  body.append(element("div", { class: "text detail more-links" },
+    a.local ? nodeLink(a.local.edge_url, `alerts?fingerprint=${a.fingerprint}`, "View at edge")
+      : element("a", { href: `#/history?${a.labels.site === undefined ? matchers.filter(matchers.of(a.labels)) : historyFilter(a.labels)}` }, "History"),
+    ...(a.generator_url ? [" · ", link(a.generator_url, "Source")] : [])));
   if (why.length) body.append(element("div", { class: "suppression" }, icon("muted"), " ", ...why));
-  return element("li", { class: why.length ? "alert soft neutral" : `alert ${SEVERITY_TONES.get(a.labels.severity) || "neutral"}`,
-    "data-key": a.fingerprint + (a.labels.site || "") }, body, links);
+  return element("li", { class: why.length ? "alert soft neutral" : `alert ${tone}`, "data-key": a.fingerprint + (a.labels.site || "") },
+    body, columns(narrow, address, a, !why.length));
+}
+
+/** Names the columns on a wide screen. Each link has its own name, so screen readers don't need this. */
+function columnNames() {
+  return element("div", { id: "alert-columns", class: "alert-links soft", "aria-hidden": "true" },
+    ...[...(edge ? [] : ["Site", "Team", ""]), "Since", "", ""].map(name => element("span", name === "Since" ? { class: "age" } : {}, name)));
+}
+
+/** @param {URLSearchParams} address */
+function isBySite(address) {
+  return !edge && address.get("group") === "site";
 }
 
 /**
@@ -249,7 +291,7 @@ function moreAlertsLink(narrow, address, g, left) {
 function silenceLink(address, more, text, kind) {
   const all = [...new Set([...matchers.split(address.get("filter") || ""), ...more])];
   // Matchers cannot express these conditions, so the silence would cover more than the view shows.
-  if (["team", "kind", "hosts_of"].some(name => address.get(name))) return [];
+  if (["q", "team", "kind", "hosts_of"].some(name => address.get(name))) return [];
   return all.length ? [element("a", { class: kind, href: `#/silences/new?${matchers.filter(all)}` }, text)] : [];
 }
 
@@ -277,16 +319,17 @@ function expandButton(key, title) {
  * @returns {HTMLElement}
  */
 function card(narrow, address, g, brief) {
-  const single = g.alerts === 1, complete = g.alerts === g.shown.length, key = JSON.stringify([g.labels, g.receiver]);
-  const name = g.labels.alertname || (single && g.shown[0]?.labels.alertname) || "", title = name || matchers.of(g.labels).join(", ") || "Ungrouped";
+  const single = g.alerts === 1 && !isBySite(address), complete = g.alerts === g.shown.length, key = JSON.stringify([g.labels, g.receiver]);
+  const site = isBySite(address) ? g.labels.site || "" : "";
+  const name = g.labels.alertname || (single && g.shown[0]?.labels.alertname) || "", title = site || name || matchers.of(g.labels).join(", ") || "Ungrouped";
   /** @type {Record<string, string>} */
-  const inTitle = name ? { alertname: name } : {};
+  const inTitle = site ? { site } : name ? { alertname: name } : {};
   // Labels that the listed alerts share are shown once, on the group. A single alert keeps its labels on its own line.
-  const groupLabels = single ? inTitle : { ...shared(g.shown.map(a => a.labels)), ...g.labels };
+  const groupLabels = single || site ? inTitle : { ...shared(g.shown.map(a => a.labels)), ...g.labels };
   const [first] = g.shown, listed = brief && g.alerts > FIRST_ALERTS + 1 ? g.shown.slice(0, FIRST_ALERTS) : g.shown;
   const sharedChips = first ? chips(narrow, first, Object.keys(groupLabels).filter(label => !Object.hasOwn(inTitle, label)), false) : [];
   if (!complete) sharedChips[0]?.prepend(`First ${listed.length}: `);
-  const { headline = "" } = shared(g.shown.map(a => ({ headline: headlineOf(groupLabels.alertname || "", a) })));
+  const { headline = "" } = site ? {} : shared(g.shown.map(a => ({ headline: headlineOf(groupLabels.alertname || "", a) })));
   const { description = "" } = complete && g.shown.every(a => a.annotations.summary || a.annotations.message) ? shared(g.shown.map(a => a.annotations)) : {};
   return element("li", { class: `card alert-group${single ? " single" : ""}${expanded.has(key) ? "" : " dense"}`, "data-key": key },
     expandButton(key, title),
@@ -297,8 +340,22 @@ function card(narrow, address, g, brief) {
     ...(g.alerts > 1 ? silenceLink(address, groupMatchers(address, g), "Silence group", "group-link") : []),
     element("div", { class: "shared" }, ...(headline ? [headlineElement(headline)] : []), ...sharedChips),
     ...(description ? [element("div", { class: "text soft detail" }, description)] : []),
-    element("ul", { class: "plain" }, ...listed.map(a => row(narrow, a, { labels: groupLabels, headline, description, single }))),
+    element("ul", { class: "plain" }, ...listed.map(a => row(narrow, address, a, { labels: groupLabels, headline, description, single }))),
     ...moreAlertsLink(narrow, address, g, g.alerts - listed.length));
+}
+
+/**
+ * Creates the button that unfolds the filters on a narrow screen. It counts the conditions that the search box does not show.
+ * @param {URLSearchParams} address
+ */
+function filtersButton(address) {
+  const n = ["receiver", "fingerprint", "team", "kind", "hosts_of", ...STATES].filter(name => address.get(name)).length;
+  const toggle = element("button", { type: "button", id: "alert-filters", "aria-expanded": String(areFiltersOpen) }, n ? `Filters (${n})` : "Filters");
+  toggle.addEventListener("click", () => {
+    areFiltersOpen = !areFiltersOpen;
+    toggle.setAttribute("aria-expanded", String(areFiltersOpen));
+  });
+  return toggle;
 }
 
 /**
@@ -307,16 +364,18 @@ function card(narrow, address, g, brief) {
  */
 function filterForm(address) {
   const input = /** @type {HTMLInputElement} */ (element("input", { id: "filter", "aria-label": "Filter", spellcheck: "false",
-    autocomplete: "off", autocapitalize: "off", placeholder: 'alertname="DiskFull", instance=~"db.*"', value: matchers.split(address.get("filter") || "").join(", ") }));
+    autocomplete: "off", autocapitalize: "off", placeholder: 'Words or label="value"',
+    value: [address.get("q"), ...matchers.split(address.get("filter") || "")].filter(part => part).join(", ") }));
   const by = /** @type {HTMLInputElement} */ (element("input", { id: "group", "aria-label": "Group by", class: "short", spellcheck: "false",
     autocomplete: "off", autocapitalize: "off", placeholder: "Group by labels", value: address.get("group") || "" }));
-  const form = element("form", { class: "acts search-form" }, searchBox(input), by, element("button", { type: "submit" }, "Apply"), complete(input, true), complete(by, false));
+  const form = element("form", { class: "acts search-form" }, searchBox(input), filtersButton(address), by,
+    element("button", { type: "submit" }, "Apply"), complete(input, true), complete(by, false));
   form.addEventListener("submit", event => {
     event.preventDefault();
-    const filter = matchers.split(input.value).join(", ");
+    const typed = matchers.separate(input.value), filter = typed.matchers.join(", ");
     // Mark the values as submitted, so that later typing counts as an unsent edit.
     for (const field of [input, by]) field.defaultValue = field.value;
-    const next = urlWith(currentParams(), { filter: filter && `{${filter}}`, group: by.value.trim(), groups: "", alerts: "" });
+    const next = urlWith(currentParams(), { q: typed.words.join(" "), filter: filter && `{${filter}}`, group: by.value.trim(), groups: "", alerts: "" });
     if (next !== location.hash) prefetch(path(parseFragment(next).asked));
     location.hash = next;
   });
@@ -334,9 +393,11 @@ function stateSwitches(address) {
     return element("a", { role: "switch", "aria-checked": String(on), href: urlWith(address, { [state]: on ? "false" : "" }) },
       icon(on ? "check" : "plus"), STATE_LABELS[state]);
   });
+  const bySite = edge ? [] : [element("a", { id: "by-site", role: "switch", "aria-checked": String(isBySite(address)),
+    href: urlWith(address, { group: isBySite(address) ? "" : "site", groups: "", alerts: "" }) }, icon(isBySite(address) ? "check" : "plus"), "By site")];
   const conditions = ["receiver", "fingerprint", "hosts_of"].filter(name => address.get(name)).map(name =>
     element("a", { href: urlWith(address, { [name]: "" }), title: "Remove this condition" }, icon("cross"), element("span", {}, `${name === "hosts_of" ? "hosts of incident" : name}: ${address.get(name)}`)));
-  return element("div", { class: "alert-states", role: "group", "aria-label": "Alerts to show" }, ...switches, ...conditions);
+  return element("div", { class: "alert-states", role: "group", "aria-label": "Alerts to show" }, ...switches, ...bySite, ...conditions);
 }
 
 /**
@@ -374,7 +435,7 @@ async function scopeParts(address) {
  * @param {boolean} incomplete True if the data of some sites is missing.
  */
 function noAlerts(address, incomplete) {
-  return ["filter", "receiver", "fingerprint", "team", "kind", "hosts_of", ...STATES].some(name => address.get(name))
+  return ["q", "filter", "receiver", "fingerprint", "team", "kind", "hosts_of", ...STATES].some(name => address.get(name))
     ? emptyState("search", "No alerts match the filter.", element("a", { href: "#/alerts" }, "Clear filter"))
     : emptyState(incomplete ? "info" : "done", incomplete ? "No alerts are known" : "Nothing is firing", "Alerts appear here as soon as this node receives them.");
 }
@@ -445,14 +506,14 @@ export async function alerts(address) {
   }
   const same = reuseIfUnchanged(response, params);
   if (same && (edge || response.alerts)) return same.map(old => scope.find(next => old instanceof Element && next.id === old.id) || old);
-  const all = scrollPositions.get(location.hash) || (document.getElementById("alerts") && isCurrent()), made = all ? response.groups.length : visibleGroupCount(response.groups);
+  const all = scrollPositions.get(location.hash) || (document.getElementById("alerts") && isCurrent()), made = all || isBySite(address) ? response.groups.length : visibleGroupCount(response.groups);
   Object.assign(last, { response, address: params, made: visibleGroupCount(response.groups) });
   const narrow = narrower(address), left = response.matching_groups - response.groups.length;
   const more = response.groups.length >= MAX_RESULTS ? `${count(left, "more group")} not shown. Use the filter to narrow the list.`
     : element("a", { class: "button", href: urlWith(address, { groups: String(Math.min(MAX_RESULTS, response.groups.length + GROUPS)) }) }, `Show more (${count(left, "group")} hidden)`);
   /** @type {(g: Group) => HTMLElement} */
-  const make = g => card(narrow, address, g, response.groups.length > 1 && !address.get("alerts"));
-  const list = element("ul", { class: "plain", id: "alerts" }, ...response.groups.slice(0, made).map(make));
+  const make = g => card(narrow, address, g, response.groups.length > 1 && !address.get("alerts") && !isBySite(address));
+  const list = element("ul", { class: `plain${edge ? "" : " with-sites"}${isBySite(address) ? " by-site" : ""}`, id: "alerts" }, ...response.groups.slice(0, made).map(make));
   renderRemaining(list, response, make, made);
   document.title = `${response.active ? `● ${response.active} ` : ""}Alerts`;
   const sum = response.alerts ? `${count(response.alerts, "alert")}, ${response.active} active.${response.local ? ` ${response.local} local, not paging.` : ""}` : "No alerts.";
@@ -461,7 +522,7 @@ export async function alerts(address) {
     form,
     stateSwitches(address),
     ...scope,
-    ...(response.alerts ? [] : [noAlerts(address, !!scope[1]?.textContent)]),
+    ...(response.alerts ? isBySite(address) ? [] : [columnNames()] : [noAlerts(address, !!scope[1]?.textContent)]),
     list,
     element("p", { class: "list-end" }, ...(left > 0 ? [more] : [])),
   ];

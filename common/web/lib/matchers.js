@@ -5,6 +5,9 @@
 
 // Matches one matcher. An unclosed quote extends to the end of the text, so that parsing reports the error.
 const MATCHER_PATTERN = /(?:[^,"]|"(?:[^"\\]|\\.?)*(?:"|$))+/gs;
+const STARTS_AS_MATCHER = /^(?:"(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(?:=|!~|!=)/s;
+// Matches a matcher, with the spaces around its operator, or a word.
+const TOKEN_PATTERN = /(?:"(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(?:=~|!~|!=|=)\s*(?:"(?:[^"\\]|\\.?)*(?:"|$)|\S*)|\S+/gs;
 const PARTS = /^("(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)*"|[^"]*)$/s;
 
 /**
@@ -15,6 +18,18 @@ const PARTS = /^("(?:[^"\\]|\\.)*"|[^=!~"\s]+)\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)
 export function split(text) {
   const bare = text.trim().replace(/^\{(.*)\}$/s, "$1");
   return (bare.match(MATCHER_PATTERN) || []).map(one => one.trim()).filter(one => one !== "");
+}
+
+/**
+ * Separates a search such as `nas1 site=fra1, disk` into matchers and other words. A comma or a space ends an unquoted value.
+ * @param {string} text
+ * @returns {{matchers: string[], words: string[]}}
+ */
+export function separate(text) {
+  const tokens = split(text).flatMap(part => part.match(TOKEN_PATTERN) || []);
+  /** @type {(token: string) => boolean} */
+  const isMatcher = token => STARTS_AS_MATCHER.test(token);
+  return { matchers: tokens.filter(isMatcher), words: tokens.filter(one => !isMatcher(one)).flatMap(one => one.split(/["\s]+/)).filter(word => word) };
 }
 
 /**
