@@ -6,7 +6,24 @@
 
 #include "common/base/json/json_arena_tree.h"
 #include "common/base/text/search.h"
+#include "global/core/config/config.h"
+
+/* Parsing the default templates would take most of a target's time. A target has only one
+ * configuration, so all its nodes share the result. */
+static inline int parse_config_once(struct str text, enum matcher_mode mode,
+                                    struct global_config **ret, struct config_report *report)
+{
+    static struct global_config *config;
+
+    if (config == NULL && global_config_parse(text, mode, &config, report) < 0)
+        abort();
+    *ret = global_config_ref(config);
+    return 0;
+}
+
+#define global_config_parse parse_config_once
 #include "tests/unit/global/incident_world.h"
+#undef global_config_parse
 
 #define INPUT_LINES_MAX 16
 
