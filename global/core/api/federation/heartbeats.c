@@ -26,9 +26,12 @@
 /* An edge's contact with another global node is ignored if it is older than this. */
 #define HEARD_MAX_MS MS_PER_H
 
+/* A clock beyond the year 9999 is ignored, because sums of such times could overflow. */
+#define CLOCK_MS_MAX INT64_C(253402300799999)
+
 struct heartbeat {
     uint64_t epoch, high, firing;
-    /* Both are 0 if the edge runs an older version that does not report its clock. */
+    /* Both are 0 if they are out of range, or if an older edge does not report its clock. */
     int64_t wall_ms, corrected_ms;
     bool settled, failover, standby, clock_outvoted;
     int64_t up_ms; /* -1 if the edge does not report it. */
@@ -106,6 +109,9 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("up_ms", &h->up_ms), INTO("clock_outvoted", &h->clock_outvoted)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
+    if (h->wall_ms < 0 || h->wall_ms > CLOCK_MS_MAX || h->corrected_ms < -CLOCK_MS_MAX ||
+        h->corrected_ms > CLOCK_MS_MAX)
+        h->wall_ms = h->corrected_ms = 0;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
     h->holder = identity_name_valid(h->holder) ? h->holder : STR_EMPTY;
     h->granter = identity_name_valid(h->granter) ? h->granter : STR_EMPTY;
