@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
+#include "common/base/text/time_text.h"
 #include "common/core/escalation/standby_record.h"
 #include "common/core/model/site_label.h"
 #include "global/core/cluster/sites/reported_alerts.h"
@@ -13,6 +14,9 @@
 /* Limits on the total size of a row's labels and of its annotations. */
 #define LABELS_BYTES_MAX KIB(16)
 #define ANNOTATIONS_BYTES_MAX KIB(16)
+
+/* Covers every timestamp that an edge accepts, and keeps sums of times from overflowing. */
+#define TIME_MS_MAX (INT64_C(1) << 48)
 
 /* Returns whether a label must be kept when a row has too many labels. Incidents are usually routed
  * and grouped by these labels. */
@@ -110,6 +114,11 @@ static int read_state(const struct json_view *o, bool *ret_firing, struct err *e
     return 0;
 }
 
+static int64_t limit_time(int64_t wall_ms)
+{
+    return wall_ms == WALL_ABSENT ? wall_ms : clamp_i64(wall_ms, -TIME_MS_MAX, TIME_MS_MAX);
+}
+
 int report_row_read(const struct json_view *o, struct str site, struct arena *arena,
                     struct report_state *ret, struct report_row_limits *limits, struct err *err)
 {
@@ -138,6 +147,9 @@ int report_row_read(const struct json_view *o, struct str site, struct arena *ar
         return -EINVAL;
     if (s.seq == 0 || s.episode == 0)
         return err_set(err, -EINVAL, "\"seq\" and \"episode\" must be at least 1");
+    s.starts_wall_ms = limit_time(s.starts_wall_ms);
+    s.ends_wall_ms = limit_time(s.ends_wall_ms);
+    s.first_seen_wall_ms = clamp_i64(s.first_seen_wall_ms, -TIME_MS_MAX, TIME_MS_MAX);
     s.age_ms = min_i64(s.age_ms, STANDBY_TIMEOUT_MAX_MS);
     s.resolved_age_ms = min_i64(s.resolved_age_ms, STANDBY_TIMEOUT_MAX_MS);
     s.gap_ms = min_i64(s.gap_ms, STANDBY_TIMEOUT_MAX_MS);
