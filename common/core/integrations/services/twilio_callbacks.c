@@ -79,7 +79,8 @@ static bool signature_matches(struct str signature, struct str token, struct str
     struct buf text CLEARED = BUF_EMPTY, want CLEARED = BUF_EMPTY;
     uint8_t digest[SHA1_BYTES];
 
-    buf_add_fmt(&text, STR_FMT STR_FMT, STR_ARG(url), STR_ARG(fields));
+    buf_add_str(&text, url);
+    buf_add_str(&text, fields); /* A field can contain a NUL, at which STR_FMT would stop. */
     if (!hmac_sha1(token, buf_str(&text), digest))
         return false;
     base64_add(&want, (struct str){(const char *)digest, sizeof(digest)}, false);

@@ -211,6 +211,23 @@ static void callback_signatures_are_verified(void **state)
     arena_free(a);
 }
 
+static void fields_after_a_nul_are_verified(void **state)
+{
+    const struct twilio_config c = {.answer_url = STR("https://t/a"), .secret = STR("12345")};
+    struct twilio_callback p = {.body = STR("A=1")};
+    struct buf signature CLEARED = BUF_EMPTY;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    uint8_t digest[SHA1_BYTES];
+
+    (void)state;
+    assert_true(hmac_sha1(c.secret, STR("https://t/aA1"), digest));
+    base64_add(&signature, (struct str){(const char *)digest, sizeof(digest)}, false);
+    p.signature = buf_str(&signature);
+    assert_true(twilio_signature_is_valid(&c, NULL, &p, a));
+    p.body = STR("A=1%00&Body=ack");
+    assert_false(twilio_signature_is_valid(&c, NULL, &p, a));
+}
+
 /* A signature is valid whether Twilio computed it for the URL with or without the port. */
 static void signature_is_valid_with_or_without_the_port(void **state)
 {
@@ -348,6 +365,7 @@ int main(void)
         cmocka_unit_test(responses_are_classified),
         cmocka_unit_test(message_rejected_as_too_long_is_resent_shorter),
         cmocka_unit_test(callback_signatures_are_verified),
+        cmocka_unit_test(fields_after_a_nul_are_verified),
         cmocka_unit_test(signature_is_valid_with_or_without_the_port),
         cmocka_unit_test(page_requests_a_status_callback_if_possible),
         cmocka_unit_test(alphanumeric_sender_does_not_ask_for_a_reply),
