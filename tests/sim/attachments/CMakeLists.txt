@@ -1,9 +1,9 @@
-add_executable(sim_attachments main.c story.c check.c)
+add_executable(sim_attachments main.c plan.c story.c allowances.c model.c check_pages.c check_outage.c)
 target_link_libraries(sim_attachments PRIVATE sim_lib)
 
 set(seeds 2)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    set(seeds 20)
+    set(seeds 60)
     if("$ENV{TOCSIN_LONG}" STREQUAL "1")
         set(seeds 1000)
     endif()

@@ -1,0 +1,28 @@
+/* The time that the faults of a run may add. Times are in seconds, as in story.h. */
+#pragma once
+
+#include "tests/sim/attachments/story.h"
+
+#define TRANSIT_S 2   /* For a change to reach all nodes without a fault. */
+#define IN_FLIGHT_S 8 /* I4 */
+
+static inline int earlier(int a, int b)
+{
+    return a < b ? a : b;
+}
+
+static inline int later(int a, int b)
+{
+    return a > b ? a : b;
+}
+
+/* Returns the time by which all nodes know of a change at time t. */
+int known_by(const struct sim *s, int t);
+/* Returns the time before which all changes are known to all nodes at time t. */
+int known_until(const struct sim *s, int t);
+/* Returns the deadline of a page for an alert at the site. */
+int page_deadline(const struct sim *s, int site, int due);
+/* Returns the time by which a node has seen for RELEASE_S that a cause at the site is gone. */
+int release_deadline(const struct sim *s, int site, int gone);
+/* Returns whether the node may have lost a write of time t before the other nodes received it. */
+bool may_lose_write(const struct sim *s, int node, int t);
