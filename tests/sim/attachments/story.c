@@ -338,12 +338,13 @@ static void on_second(struct sim *s, struct sim_event *e UNUSED)
     int t = second_of(s);
 
     play_lull(s, story);
-    for (int site = 0; site < SITES && t % 60 == 30; site++)
-        work_post(s, site);
     for (int n = 0; n < INCIDENTS; n++) {
         for (int host = 0; host < HOSTS; host++)
             play_host(s, &story->incidents[n], alert_of(s, n, host), host);
     }
+    /* The resend comes last, so that an outdated state cannot overtake a change. */
+    for (int site = 0; site < SITES && t % 60 == 30; site++)
+        work_post(s, site);
     t = t == story->lull_from ? story->lull_to : t + 1;
     sim_schedule(s, t * MS_PER_S, on_second);
 }
