@@ -169,6 +169,18 @@ static unsigned cause_hosts(const struct story_incident *cause, int now, int *re
     return hosts;
 }
 
+/* A longer snooze extends the attachment. */
+static void bound_by_expiry(const struct context *c, struct answer *a)
+{
+    a->release_from = a->action->t + a->action->duration;
+    VEC_EACH (&c->m->answers, const struct answer, other) {
+        if (other->verb == SNOOZE && (other->possible_hosts & a->possible_hosts) != 0 &&
+            known_until(c->s, other->action->t) < a->possible_until)
+            a->possible_until = later(a->possible_until, other->possible_until);
+    }
+    a->release_by = a->possible_until;
+}
+
 static void bound_by_absence(const struct context *c, struct answer *a, unsigned hosts)
 {
     const struct story_incident *cause = &c->story->incidents[a->action->incident];
@@ -282,8 +294,7 @@ static void release(const struct context *c, struct answer *a)
     int opened;
     unsigned hosts = cause_hosts(&c->story->incidents[action->incident], action->t, &opened);
 
-    a->release_from = action->t + action->duration;
-    a->release_by = a->possible_until;
+    bound_by_expiry(c, a);
     a->is_surely_released = is_applied(c->s, action);
     bound_by_absence(c, a, hosts);
     bound_by_attached_cause(c, a);
