@@ -200,6 +200,15 @@ static void bound_by_absence(const struct context *c, struct answer *a, unsigned
     }
 }
 
+static bool may_be_taken_back(const struct story *story, int incident)
+{
+    VEC_EACH (&story->actions, const struct action, a) {
+        if (a->verb == TAKE_BACK && a->incident == incident && a->response != NOT_APPLIED)
+            return true;
+    }
+    return false;
+}
+
 /* A cause that is attached itself keeps no attachment. */
 static void bound_by_attached_cause(const struct context *c, struct answer *a)
 {
@@ -207,7 +216,7 @@ static void bound_by_attached_cause(const struct context *c, struct answer *a)
         if (other->response == NOT_APPLIED || (other->targets & ONE(a->action->incident)) == 0)
             continue;
         a->release_from = earlier(a->release_from, other->t + RELEASE_S);
-        if (is_applied(c->s, other))
+        if (is_applied(c->s, other) && !may_be_taken_back(c->story, a->action->incident))
             a->release_by =
                 earlier(a->release_by, release_deadline(c->s, 0, known_by(c->s, other->done)));
     }
