@@ -66,12 +66,13 @@ static bool is_spaced(const struct judge *j, int n, int t)
 
 /* Returns when the page is due for an alert that is unanswered from time t (M2). A release begins
  * a run, and an alert that joins a run is named in its next page. */
-static int due_at(const struct judge *j, int n, int t, bool is_released)
+static int due_at(const struct judge *j, int n, int host, int t, bool is_released)
 {
     int due = t + (is_released ? 0 : NEW_ALERT_WAIT_S);
+    bool may_have_run = allowed_between(j, n, t - NEW_ALERT_WAIT_S, t - 1) != 0 ||
+                        (!is_released && (allowed_between(j, n, t, t) & ~ONE(host)) != 0);
 
-    if (allowed_between(j, n, t - NEW_ALERT_WAIT_S, t - 1) != 0 &&
-        is_named_between(j, n, ~0U, t - REPEAT_S - IN_FLIGHT_S, t + TRANSIT_S))
+    if (may_have_run && is_named_between(j, n, ~0U, t - REPEAT_S - IN_FLIGHT_S, t + TRANSIT_S))
         due = t + REPEAT_S;
     VEC_EACH (&j->models[n].answers, const struct answer, a) {
         if (a->action->done >= t && a->action->t <= due + IN_FLIGHT_S) {
@@ -107,14 +108,27 @@ static void count_survivor(struct judge *j, int n, unsigned host, const struct a
         j->counts[i] += seen[i];
 }
 
+/* Returns whether the host is a survivor that surely fires unsuppressed at a release by time t. */
+static bool fires_at_release(const struct story_incident *in, int host,
+                             const struct answer *attachment, int t)
+{
+    if (attachment == NULL || attachment->release_by != t)
+        return false;
+    for (int u = attachment->release_from - TRANSIT_S; u < t; u++) {
+        if ((unsuppressed_at(in, u) & ONE(host)) == 0)
+            return false;
+    }
+    return true;
+}
+
 /* Checks a host that must page from `from` until `to`. Returns whether that was long enough. */
 static bool check_owed(struct judge *j, int n, int host, int from, int to)
 {
     const struct model *m = &j->models[n];
     const struct answer *attachment = attachment_of(m, ONE(host), from);
     int site = j->story->incidents[n].sites[host], since = from;
-    bool is_released = attachment != NULL && attachment->release_by == from;
-    int deadline = page_deadline(j->s, site, due_at(j, n, from, is_released));
+    bool is_released = fires_at_release(&j->story->incidents[n], host, attachment, from);
+    int deadline = page_deadline(j->s, site, due_at(j, n, host, from, is_released));
     const char *check = attachment == NULL    ? "unanswered"
                         : attachment->expires ? "expiry"
                                               : "survivor";
@@ -134,7 +148,7 @@ static bool check_owed(struct judge *j, int n, int host, int from, int to)
         }
         check = "repeat";
         since = deadline + 1;
-        deadline = page_deadline(j->s, site, due_at(j, n, deadline + REPEAT_S, true));
+        deadline = page_deadline(j->s, site, due_at(j, n, host, deadline + REPEAT_S, true));
     }
     return true;
 }
