@@ -2,6 +2,7 @@
 
 #define FAILOVER_S 45  /* After the start and the end of each fault, as in checks/page_delay.c. */
 #define CATCH_UP_S 100 /* As in checks/standby_acks.c. */
+#define SILENT_AFTER_S 90
 
 static int start_of(const struct h_fault *f)
 {
@@ -86,6 +87,19 @@ int page_deadline(const struct sim *s, int site, int due)
 
     while (is_in_failover(s, site, deadline))
         deadline++;
+    return deadline;
+}
+
+int release_page_deadline(const struct sim *s, int site, int due)
+{
+    int deadline = page_deadline(s, site, due);
+
+    VEC_EACH (&s->h.faults, const struct h_fault, f) {
+        int silent = earlier(start_of(f) + SILENT_AFTER_S, end_of(f));
+
+        if (cuts_site(f, site) && overlaps(f, due, deadline))
+            deadline = later(deadline, page_deadline(s, site, silent));
+    }
     return deadline;
 }
 

@@ -22,6 +22,9 @@ int known_by(const struct sim *s, int t);
 int known_until(const struct sim *s, int t);
 /* Returns the deadline of a page for an alert at the site. */
 int page_deadline(const struct sim *s, int site, int due);
+/* Standby knows of no release, so the page waits until a disconnected site counts as unreachable.
+ */
+int release_page_deadline(const struct sim *s, int site, int due);
 /* Returns the time by which a node has seen for RELEASE_S that a cause at the site is gone. */
 int release_deadline(const struct sim *s, int site, int gone);
 /* Returns whether the node may have lost a write of time t before the other nodes received it. */

@@ -17,6 +17,7 @@
     X(SURVIVORS_OF_OLD_CAUSE, "  whose cause also had an old alert") \
     X(OLD_ANSWERS, "old answers that had to outlast a release") \
     X(OLD_ANSWERS_BESIDE_SURVIVOR, "  and a survivor that recovered later") \
+    X(STANDBY_PAGES_AT_EXPIRY, "allowed standby pages for an old host after an expiry") \
     X(QUIET_RELEASES, "releases that had to page no one") \
     X(QUIET_RELEASES_WITH_ALERTS, "  although the incident kept firing") \
     X(QUIET_REPAIRS, "repairs without a survivor in any incident") \

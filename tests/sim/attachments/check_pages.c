@@ -128,7 +128,9 @@ static bool check_owed(struct judge *j, int n, int host, int from, int to)
     const struct answer *attachment = attachment_of(m, ONE(host), from);
     int site = j->story->incidents[n].sites[host], since = from;
     bool is_released = fires_at_release(&j->story->incidents[n], host, attachment, from);
-    int deadline = page_deadline(j->s, site, due_at(j, n, host, from, is_released));
+    int due = due_at(j, n, host, from, is_released);
+    int deadline = attachment != NULL ? release_page_deadline(j->s, site, due)
+                                      : page_deadline(j->s, site, due);
     const char *check = attachment == NULL    ? "unanswered"
                         : attachment->expires ? "expiry"
                                               : "survivor";
@@ -195,6 +197,19 @@ static const char *forbidding_check(const struct model *m, const struct page *p)
     return attachment->survivors == 0 ? "repair" : "answer";
 }
 
+/* R13: standby sees an ordinary snooze, at whose end all its alerts page despite old answers. */
+static bool is_expiry_on_standby(const struct model *m, const struct page *p, int known)
+{
+    VEC_EACH (&m->answers, const struct answer, a) {
+        int expiry = a->action->t + a->action->duration;
+
+        if (p->from_edge && a->verb == ATTACH && (a->possible_hosts & p->hosts) != 0 &&
+            expiry <= p->t && known <= a->possible_until)
+            return true;
+    }
+    return false;
+}
+
 static void check_false_pages(struct judge *j, int n)
 {
     VEC_EACH (&j->story->pages, const struct page, p) {
@@ -202,6 +217,10 @@ static void check_false_pages(struct judge *j, int n)
 
         if (p->subject != n || allowed_between(j, n, from, p->t) != 0)
             continue;
+        if (is_expiry_on_standby(&j->models[n], p, from)) {
+            j->counts[STANDBY_PAGES_AT_EXPIRY]++;
+            continue;
+        }
         history_violation(j->s, p->t * MS_PER_S, forbidding_check(&j->models[n], p),
                           "A%d pages for hosts %#x, although no alert is unanswered", n, p->hosts);
         return;
