@@ -90,16 +90,28 @@ int page_deadline(const struct sim *s, int site, int due)
     return deadline;
 }
 
+/* Only the node that last had paging duty pages for an unreachable site, and it may be down. */
+static bool waits_for_site(const struct sim *s, int site, int t)
+{
+    if (!is_alone(s, site, t))
+        return false;
+    VEC_EACH (&s->h.faults, const struct h_fault, f) {
+        if (overlaps(f, t, t) && is_node_fault(f) && f->kind != MARK_FAULT_ISOLATE)
+            return true;
+    }
+    for (int since = t - SILENT_AFTER_S - IN_FLIGHT_S; since < t; since++) {
+        if (!is_alone(s, site, since))
+            return true;
+    }
+    return false;
+}
+
 int release_page_deadline(const struct sim *s, int site, int due)
 {
-    int deadline = page_deadline(s, site, due);
+    int deadline = due + IN_FLIGHT_S;
 
-    VEC_EACH (&s->h.faults, const struct h_fault, f) {
-        int silent = earlier(start_of(f) + SILENT_AFTER_S, end_of(f));
-
-        if (cuts_site(f, site) && overlaps(f, due, deadline))
-            deadline = later(deadline, page_deadline(s, site, silent));
-    }
+    while (is_in_failover(s, site, deadline) || waits_for_site(s, site, deadline))
+        deadline++;
     return deadline;
 }
 
@@ -136,4 +148,14 @@ bool may_lose_write(const struct sim *s, int node, int t)
             return true;
     }
     return false;
+}
+
+int release_restarts_at(const struct sim *s, int site, int from, int to)
+{
+    VEC_EACH (&s->h.faults, const struct h_fault, f) {
+        if (f->kind == MARK_FAULT_WIPE && start_of(f) >= from && start_of(f) <= to &&
+            is_alone(s, site, start_of(f) - 1))
+            return reported_by(s, site, start_of(f));
+    }
+    return 0;
 }

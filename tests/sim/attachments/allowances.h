@@ -29,3 +29,6 @@ int release_page_deadline(const struct sim *s, int site, int due);
 int release_deadline(const struct sim *s, int site, int gone);
 /* Returns whether the node may have lost a write of time t before the other nodes received it. */
 bool may_lose_write(const struct sim *s, int node, int t);
+/* A node can lose a release with its database while it cannot reach the site. If that may have
+ * happened in the span, returns when the time to the next release begins. Otherwise returns 0. */
+int release_restarts_at(const struct sim *s, int site, int from, int to);

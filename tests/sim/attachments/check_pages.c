@@ -69,8 +69,9 @@ static bool is_spaced(const struct judge *j, int n, int t)
 static int due_at(const struct judge *j, int n, int host, int t, bool is_released)
 {
     int due = t + (is_released ? 0 : NEW_ALERT_WAIT_S);
-    bool may_have_run = allowed_between(j, n, t - NEW_ALERT_WAIT_S, t - 1) != 0 ||
-                        (!is_released && (allowed_between(j, n, t, t) & ~ONE(host)) != 0);
+    bool may_have_run =
+        allowed_between(j, n, earlier(t - NEW_ALERT_WAIT_S, known_until(j->s, t)), t - 1) != 0 ||
+        (!is_released && (allowed_between(j, n, t, t) & ~ONE(host)) != 0);
 
     if (may_have_run && is_named_between(j, n, ~0U, t - REPEAT_S - IN_FLIGHT_S, t + TRANSIT_S))
         due = t + REPEAT_S;
@@ -121,6 +122,18 @@ static bool fires_at_release(const struct story_incident *in, int host,
     return true;
 }
 
+/* Returns the deadline of the next page for a host that is unanswered since `from`. */
+static int repeat_deadline(const struct judge *j, int n, int host, int from, int previous)
+{
+    int site = j->story->incidents[n].sites[host];
+    int due = due_at(j, n, host, previous + REPEAT_S, true);
+    int restart = release_restarts_at(j->s, site, from - TRANSIT_S, due);
+
+    if (attachment_of(&j->models[n], ONE(host), from) == NULL)
+        return page_deadline(j->s, site, due);
+    return release_page_deadline(j->s, site, later(due, restart + RELEASE_S));
+}
+
 /* Checks a host that must page from `from` until `to`. Returns whether that was long enough. */
 static bool check_owed(struct judge *j, int n, int host, int from, int to)
 {
@@ -150,7 +163,7 @@ static bool check_owed(struct judge *j, int n, int host, int from, int to)
         }
         check = "repeat";
         since = deadline + 1;
-        deadline = page_deadline(j->s, site, due_at(j, n, host, deadline + REPEAT_S, true));
+        deadline = repeat_deadline(j, n, host, from, deadline);
     }
     return true;
 }
