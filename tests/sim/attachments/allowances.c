@@ -81,6 +81,15 @@ static bool is_in_failover(const struct sim *s, int site, int t)
     return false;
 }
 
+bool may_be_on_standby(const struct sim *s, int site, int t)
+{
+    for (int since = t - FAILOVER_S; since <= t + FAILOVER_S; since++) {
+        if (is_alone(s, site, since))
+            return true;
+    }
+    return false;
+}
+
 int page_deadline(const struct sim *s, int site, int due)
 {
     int deadline = due + IN_FLIGHT_S;

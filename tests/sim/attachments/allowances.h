@@ -20,6 +20,7 @@ static inline int later(int a, int b)
 int known_by(const struct sim *s, int t);
 /* Returns the time before which all changes are known to all nodes at time t. */
 int known_until(const struct sim *s, int t);
+bool may_be_on_standby(const struct sim *s, int site, int t);
 /* Returns the deadline of a page for an alert at the site. */
 int page_deadline(const struct sim *s, int site, int due);
 /* Standby knows of no release, so the page waits until a disconnected site counts as unreachable.

@@ -34,6 +34,11 @@ static bool is_applied(const struct sim *s, const struct action *a)
     return a->response == CONFIRMED || (a->response == STORED && !may_lose_write(s, a->node, a->t));
 }
 
+static int seen_at(const struct context *c, const struct action *a)
+{
+    return a->by_link ? c->story->pages.v[a->page].t : a->t;
+}
+
 /* ---- What an answer covers (M3) ---- */
 
 /* With a login, an answer covers the unsuppressed firings that the node knows, even in a gap. A
@@ -115,6 +120,21 @@ static int resolved_for(const struct context *c, int from, int length)
     return NEVER;
 }
 
+/* M6: standby has its own incidents, which resolve with the last alert of their site. */
+static void end_on_standby(const struct context *c, struct answer *a, int host)
+{
+    unsigned at_site = 0;
+
+    for (int other = 0; other < HOSTS; other++)
+        at_site |= c->in->sites[other] == c->in->sites[host] ? ONE(other) : 0;
+    for (int t = a->action->t; t < c->story->end; t++) {
+        if ((unsuppressed_at(c->in, t - 1) & at_site) == 0 &&
+            (unsuppressed_at(c->in, t) & ONE(host)) != 0 &&
+            may_be_on_standby(c->s, c->in->sites[host], t))
+            limit_sure(a, ONE(host), t);
+    }
+}
+
 /* A snooze outlasts short gaps, unless a later answer has replaced it. */
 static void end_with_incident(const struct context *c, struct answer *a)
 {
@@ -122,18 +142,18 @@ static void end_with_incident(const struct context *c, struct answer *a)
     bool outlasts_gaps = a->verb == ATTACH || (a->verb == SNOOZE && is_last);
 
     limit_sure(a, ALL_HOSTS, resolved_for(c, a->action->t, outlasts_gaps ? REOPEN_S : 0));
+    for (int host = 0; host < HOSTS && !outlasts_gaps; host++)
+        end_on_standby(c, a, host);
 }
 
-/* A snooze belongs to its firings (M3), so they can page at its end despite other answers,
- * including an answer to an earlier page. It never ends an attachment. */
+/* A snooze belongs to its firings (M3), so its end can end the other answers that cover them,
+ * including a later answer to an earlier page. It never ends an attachment. */
 static void end_with_snooze(const struct context *c, const struct answer *snooze)
 {
     VEC_EACH (&c->m->answers, struct answer, a) {
-        const struct action *action = a->action;
-        int seen = action->by_link ? c->story->pages.v[action->page].t : action->t;
-
-        if (a->verb != ATTACH && known_until(c->s, seen) <= snooze->possible_until)
-            limit_sure(a, snooze->possible_hosts, snooze->action->t + snooze->action->duration);
+        if (a->verb != ATTACH && (a->possible_hosts & snooze->possible_hosts) != 0 &&
+            known_until(c->s, seen_at(c, a->action)) <= snooze->possible_until)
+            limit_sure(a, ALL_HOSTS, snooze->action->t + snooze->action->duration);
     }
 }
 
@@ -284,7 +304,10 @@ static void end_answers(const struct context *c, struct answer *attachment, int 
         attachment->survivors = attachment->sure_hosts & ~attachment->old_hosts &
                                 hosts_between(c->in->firing, by, c->story->end);
     VEC_EACH (&c->m->answers, struct answer, a) {
-        if (a->verb == ATTACH || is_old(a, opened) || a->action->t > by ||
+        /* M3: an answer to a page from before the expiry does not replace the snooze. */
+        int seen = attachment->expires ? seen_at(c, a->action) : a->action->t;
+
+        if (a->verb == ATTACH || is_old(a, opened) || seen > by ||
             (a->verb == TAKE_BACK && a->action->done > attachment->action->t))
             continue;
         if ((a->possible_hosts & possible) != 0)
