@@ -1,6 +1,8 @@
 /* Plays and checks the outage (story.h) of each seed in a range. */
 #include "tests/sim/attachments/check.h"
 
+#include "tests/sim/bugs.h"
+
 #include <getopt.h>
 #include <stdio.h>
 
@@ -64,14 +66,18 @@ static void print_totals(const struct totals *t)
 
 static bool parse_command(int argc, char **argv, struct command *ret)
 {
-    static const struct option options[] = {
-        {"trace", no_argument, NULL, 't'}, {"faults", no_argument, NULL, 'f'}, {0}};
+    static const struct option options[] = {{"trace", no_argument, NULL, 't'},
+                                            {"faults", no_argument, NULL, 'f'},
+                                            {"bug", required_argument, NULL, 'b'},
+                                            {0}};
 
     for (int o; (o = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         if (o == 't')
             ret->trace = true;
         else if (o == 'f')
             ret->always_has_faults = true;
+        else if (o == 'b' && bug_named(optarg) != BUG_none)
+            bug_selected = bug_named(optarg);
         else
             return false;
     }
@@ -85,7 +91,9 @@ int main(int argc, char **argv)
     struct totals totals = {.failed = 0};
 
     if (!parse_command(argc, argv, &c)) {
-        (void)fprintf(stderr, "usage: sim_attachments FIRST_SEED LAST_SEED [--faults] [--trace]\n");
+        (void)fprintf(
+            stderr,
+            "usage: sim_attachments FIRST_SEED LAST_SEED [--faults] [--trace] [--bug NAME]\n");
         return 2;
     }
     for (uint64_t seed = c.first; seed <= c.last; seed++)
