@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs or checks a demo with two global nodes and two sites, each with two edges and a Prometheus.
+"""Runs or checks a demo with two global nodes and three sites, each with two edges and a Prometheus.
 Start it with deploy/quickstart, which builds the binaries first."""
 import argparse
 import collections
@@ -11,12 +11,16 @@ import signal
 import socket
 import sys
 import threading
-import time
 
+import quickstart_control
 from cluster import HOST, PASSWORD, USER, Cluster, Receiver, request, say, stop_leftovers, wait_for
+from quickstart_alerts import NEVER, post_warnings, runbook_url, serve_runbooks, timestamp
+from quickstart_suggestions import quickstart_command, welcome, write_tocsinctl
 
-SITES = {"fra1": ["e1", "e2"], "ams1": ["e1", "e2"]}
+SITES = {"fra1": ["e1", "e2"], "ams1": ["e1", "e2"], "lon1": ["e1", "e2"]}
+DISK_FULL_SITES = ["ams1", "fra1"]
 GLOBALS = ["g1", "g2"]
+ACTIONS = ["cut", "reconnect", "fire", "resolve"]
 
 STEP_S = 35  # the delays below; longer than it mostly takes edges to see that no global node can page
 STANDBY_S = 41  # … at most
@@ -30,16 +34,27 @@ receivers:
   - {name: phone, webhook_configs: [{url: "@RECEIVER@/phone/{{ .User.phone }}"}]}
 profiles: {contacts: [phone], visible_contacts: [phone], phone_prefixes: ["+"]}
 users:
-  - {name: ann, contacts: {phone: "1001"}, notify: [{receiver: phone}]}
-  - {name: bob, contacts: {phone: "1002"}, notify: [{receiver: phone}]}
+  - {name: demo, full_name: Demo User, contacts: {phone: "1001"}, notify: [{receiver: phone}]}
+  - {name: bob, full_name: Bob Okafor, contacts: {phone: "1002"}, notify: [{receiver: phone}]}
+  - {name: ann, full_name: Ann Lee, contacts: {phone: "1003"}, notify: [{receiver: phone}]}
+  - {name: dana, full_name: Dana Novak, contacts: {phone: "1004"}, notify: [{receiver: phone}]}
+  - {name: wei, full_name: Wei Zhang, contacts: {phone: "1005"}, notify: [{receiver: phone}]}
+  - {name: nadia, full_name: Nadia Haddad, contacts: {phone: "1006"}, notify: [{receiver: phone}]}
+  - {name: luis, full_name: Luis Ortega, contacts: {phone: "1007"}, notify: [{receiver: phone}]}
+  - {name: frank, full_name: Frank Weber, contacts: {phone: "1008"}, notify: [{receiver: phone}]}
 schedules:
-  - {name: storage, time_zone: UTC, layers: [{users: [ann], start: 2026-01-05 09:00, every: 1w}]}
+  - {name: storage, time_zone: UTC, layers: [{users: [demo, ann], start: @YESTERDAY@ 09:00, every: 1w}]}
+  - {name: database, time_zone: UTC, layers: [{users: [dana, wei], start: @YESTERDAY@ 09:00, every: 1w}]}
+  - {name: network, time_zone: UTC, layers: [{users: [nadia, luis], start: @YESTERDAY@ 09:00, every: 1w}]}
 rosters:
   - {sites: ["*"], schedules: [storage], contacts: [phone]}
 teams:
   - {name: root, escalation_policy: sre, roles: {primary: sre-pager}}
-  - {name: storage, parent: root, owns: ['team="storage"'], escalation_policy: default, members: [ann, bob],
+  - {name: storage, parent: root, owns: ['team="storage"'], escalation_policy: default, members: [demo, ann, bob],
      roles: {primary: storage, secondary: bob}}
+  - {name: database, parent: root, owns: ['team="database"'], members: [dana, wei], roles: {primary: database}}
+  - {name: network, parent: root, owns: ['team="network"'], members: [nadia, luis], roles: {primary: network}}
+  - {name: facilities, parent: root, owns: ['team="facilities"'], members: [frank], roles: {primary: frank}}
 escalation_policies:
   - {name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}
   - name: default
@@ -51,7 +66,6 @@ escalation_policies:
 snitch: {url: "@RECEIVER@/snitch/globals", every: 10s}
 editing: {users: true, schedules: true, teams: true}
 access:
-  accounts: [demo]
   grants: [{role: admin, team: root, users: [demo]}, {role: admin, team: storage, users: [ann]}]
 """
 ALERTMANAGER_YML = """\
@@ -72,13 +86,15 @@ groups:
   - name: demo
     interval: 1s
     rules:
-      - alert: DiskFull
-        expr: vector(1)
-        labels: {severity: critical, team: storage, service: blobstore}
-        annotations: {summary: "The blobstore disk is full"}
       - alert: Watchdog
         expr: vector(1)
         labels: {severity: none}
+"""
+DISK_FULL_RULE = """\
+      - alert: DiskFull
+        expr: vector(1)
+        labels: {severity: critical, team: storage, service: blobstore}
+        annotations: {summary: "The blobstore disk is full", runbook_url: "@RUNBOOK@"}
 """
 # Who is paged while the site reaches no global node; what a Prometheus that dies cannot tell; and what nobody here could
 # tell if all of this died.
@@ -122,34 +138,61 @@ class Demo:
                 path = os.path.join(self.dir, name)
                 shutil.rmtree(path) if os.path.isdir(path) else os.remove(path)
         self.cluster = Cluster(self.dir, args.programs, args.port_base, SITES, GLOBALS)
-        self.cluster.mesh = True
+        self.cluster.mesh = self.cluster.edge_links = True
         self.receiver = None
+        self.accepts_actions = False
 
     def prepare(self):
         say("Creating a demo CA, certificates and configuration files")
         self.cluster.make_pki()
         self.cluster.federation_extra = FEDERATION_EXTRA
-        self.cluster.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
-        self.cluster.write("rules.yml", RULES_YML)
+        # The rotations start yesterday, so that the visitor has the current shift on any date.
+        self.cluster.write_configs(GLOBAL_YML.replace("@YESTERDAY@", timestamp(-24 * 60)[:10]), ALERTMANAGER_YML)
+        disk_full = DISK_FULL_RULE.replace("@RUNBOOK@", runbook_url(self.cluster, "DiskFull"))
         for site, nodes in SITES.items():
+            self.cluster.write(f"rules-{site}.yml", RULES_YML + (disk_full if site in DISK_FULL_SITES else ""))
             targets = ", ".join(f'"{HOST}:{self.cluster.port(f"{site}/{n}")}"' for n in nodes)
             self.cluster.write(f"prometheus-{site}.yml",
-                               "global: {evaluation_interval: 1s, scrape_interval: 15s}\nrule_files: [rules.yml]\n"
+                               f"global: {{evaluation_interval: 1s, scrape_interval: 15s}}\nrule_files: [rules-{site}.yml]\n"
                                f"alerting: {{alertmanagers: [{{static_configs: [{{targets: [{targets}]}}]}}]}}\n")
+        write_tocsinctl(self.cluster)
+
+    def create_edge_databases(self) -> None:
+        """A federated edge that starts without a database may have lost alerts, so its site is "Possibly incomplete" for 6 minutes.
+        The demo has no earlier alerts to wait for, so it creates each database in two short runs that end with a clean shutdown.
+
+        The first run has no federation file, like an edge that has just replaced Alertmanager. The second run records that no
+        global node has paging duty. Without that record, the edge would wait for an earlier lease to expire."""
+        edges = [(site, node) for site, nodes in SITES.items() for node in nodes]
+        for federated in (False, True):
+            for site, node in edges:
+                self.cluster.start(f"{site}/{node}",
+                                   [self.cluster.program("tocsin-edge"), "--config.file=alertmanager.yml",
+                                    f"--storage.path=data-{site}-{node}", "--cluster.listen-address=", "--log.level=error",
+                                    f"--web.listen-address={self.cluster.address(f'{site}/{node}')}",
+                                    *([f"--federation.config={site}-{node}.yml"] if federated else [])])
+            for site, node in edges:
+                self.cluster.wait_ready(f"{site}/{node}")
+            if federated:
+                post_warnings(self.cluster)  # The edges then share the warnings as soon as they start.
+            self.cluster.stop()
 
     def start_prometheus(self, site):
         self.cluster.start(f"prometheus-{site}",
                            [os.path.join(self.dir, "prometheus/usr/bin/prometheus"),
                             f"--config.file=prometheus-{site}.yml", f"--storage.tsdb.path=prometheus-data-{site}",
                             f"--web.listen-address={HOST}:{self.cluster.port(f'prometheus-{site}')}",
-                            "--rules.alert.resend-delay=10s", "--log.level=warn"])
+                            f"--web.external-url=http://{self.cluster.address(f'prometheus-{site}')}",
+                            "--rules.alert.resend-delay=2s", "--log.level=warn"])
 
     def start(self, on_page=None):
-        say("Starting two global nodes, a webhook receiver, and two sites with two edges and a Prometheus each")
+        say("Starting two global nodes, a webhook receiver, and three sites with two edges and a Prometheus each")
         self.receiver = Receiver(self.cluster.port("receiver"), self.cluster.path("pages.jsonl"), on_page)
-        self.cluster.start_all()
-        for site in SITES:
+        serve_runbooks(self.cluster)
+        self.create_edge_databases()
+        for site in SITES:  # Prometheus takes several seconds to send its first alert, so it starts while the edges form clusters.
             self.start_prometheus(site)
+        self.cluster.start_all()
         say("Waiting for each site to assign paging duty to a global node")
         for site in SITES:
             holder = wait_for(f"paging duty for {site}", 90, lambda s=site: self.cluster.duty_holder(s))
@@ -197,50 +240,38 @@ class Demo:
 
 # ---- shown to a person ----
 
-def post_warnings(demo: Demo) -> None:
-    for site, name, instance, summary in [("fra1", "DiskSlow", "blob1", "Writes take 80 ms"),
-                                          ("fra1", "FanSlow", "blob2", "A fan is below 900 rpm"),
-                                          ("ams1", "UPSOnBattery", "ups2", "The UPS has 12 minutes left")]:
-        demo.post(site, name, labels={"alertname": name, "severity": "warning", "team": "storage", "instance": instance},
-                  annotations={"summary": summary}, startsAt=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
-                  endsAt="2100-01-01T00:00:00Z")
+def perform(demo: Demo, action: str, site: str) -> str:
+    """Performs one of ACTIONS for the visitor, and returns what to expect next."""
+    if site not in SITES:
+        raise RuntimeError(f"the demo has no site named {site!r}; use one of {', '.join(sorted(SITES))}")
+    if not demo.accepts_actions:
+        raise RuntimeError("the demo is still starting or is running --check; wait until it prints the things to try")
+    if action == "cut":
+        demo.cluster.cut(site)
+        message = (f"Cut off {site} from the global tier. It becomes unreachable in about 20 seconds, "
+                   f"and its edges take over paging within {STANDBY_S} seconds.\n"
+                   f"To undo this, run: {quickstart_command(demo.cluster, f'--reconnect {site}')}")
+    elif action == "reconnect":
+        demo.cluster.heal(site)
+        message = f"Reconnected {site} to the global tier."
+    elif action == "fire":
+        demo.post(site, "CacheDown", startsAt=timestamp(0), endsAt=NEVER,
+                  annotations={"summary": "The cache does not respond", "runbook_url": runbook_url(demo.cluster, "CacheDown")})
+        message = f"CacheDown is firing at {site}. Pages appear in the demo's terminal."
+    else:
+        demo.post(site, "CacheDown", endsAt=timestamp(0))
+        message = f"CacheDown is resolved at {site}."
+    say(message.splitlines()[0])
+    return message
 
 
 def show(demo):
     demo.prepare()
     demo.start(announce)
-    post_warnings(demo)
     incident = wait_for_both_sites(demo, "DiskFull")
     wait_for_step(demo, incident, 0, 60)
-    say("Firing and then resolving a second alert, CacheDown, to show the resolved notification")
-    demo.post("fra1", "CacheDown")
-    wait_for_step(demo, wait_for("the CacheDown incident", 60, lambda: demo.incident("CacheDown")), 0, 60)
-    demo.end("fra1", "CacheDown")
-    env = f"TOCSIN_GLOBAL_URL={demo.cluster.global_url('g1', credentials=True)}"
-    tool = os.path.relpath(demo.cluster.program("tocsinctl"))
-    print()
-    print(demo.cluster.tocsinctl("incidents", "list").stdout)
-    print(demo.cluster.tocsinctl("incidents", "show", incident["id"]).stdout)
-    print(f"""The demo is running. tocsin sends a page for DiskFull every 35 seconds until you acknowledge the incident.
-To acknowledge it, open the link in one of the pages above, or run these commands in another terminal:
-
-  export {env}
-  {tool} incidents list
-  {tool} incidents ack {incident['id']} --comment "Looking into it"
-
-You can also list the on-call engineers, the sites, their warnings and the heartbeat monitors:
-
-  {tool} oncall
-  {tool} sites
-  {tool} sites alerts
-  {tool} heartbeats --alertmanager.url={demo.cluster.edge_url('fra1', 'e1')}
-
-Web interface:   {demo.cluster.global_url('g1')} (user {USER}, password {PASSWORD})
-Received pages:  {os.path.relpath(demo.cluster.path('pages.jsonl'))}
-Logs:            {os.path.relpath(demo.dir)}/*.log
-
-To stop the demo, press Ctrl-C or run deploy/quickstart --down.
-""", flush=True)
+    demo.accepts_actions = True
+    print(welcome(demo.cluster, incident["id"]), flush=True)
     threading.Event().wait()
 
 
@@ -249,21 +280,27 @@ def announce(row):
     page = row["body"].get("tocsin")
     if page:
         who = page["target"].split("/")[0]
+        if who == USER or row["path"] == "/dc-phone/1001":  # A standby page names the receiver instead of the user.
+            who = f"you ({USER})"
         what = f"{page['title']} at {', '.join(page['affected_sites'])}"
-        if page["event"] == "page":
+        if page["event"] == "page" and page["reason"] == "standby":
+            say(f"An edge on standby paged {who} for {what}\n          {page['url']}")
+        elif page["event"] == "page":
             say(f"Paged {who} for {what} (team {page['team']}, round {page['round'] + 1}, step {page['step'] + 1})\n"
                 f"          {page['url']}")
         else:
             say(f"Notified {who} that {what} was {page['event']}")
+    elif row["body"].get("notification_reason") == "test":
+        say(f"Test page: {row['body']['commonAnnotations']['summary']}")
     return 200
 
 
 # ---- checked ----
 
 def wait_for_both_sites(demo, title):
-    say(f"The {title} alert is firing at both sites. Waiting for the alerts to be merged into one incident")
+    say(f"The {title} alert is firing at two sites. Waiting for the alerts to be merged into one incident")
     return wait_for(f"a {title} incident that affects both sites", 60,
-                    lambda: (i := demo.incident(title)) and sorted(i["affected_sites"]) == ["ams1", "fra1"] and i)
+                    lambda: (i := demo.incident(title)) and sorted(i["affected_sites"]) == DISK_FULL_SITES and i)
 
 
 def wait_for_step(demo, incident, number, seconds):
@@ -352,7 +389,7 @@ def cut_off_ams1(demo, disk):
     if second - first < STEP_S - 1:
         raise AssertionError("the second page for CacheDown arrived too early")
     if not any(r["path"] == "/dc-phone/1001" for r in demo.receiver.pages()):
-        raise AssertionError("the edge did not page ann, who is on call")
+        raise AssertionError(f"the edge did not page {USER}, who is on call")
     wait_for("ams1 to assign paging duty again", 60, lambda: demo.cluster.duty_holder("ams1"))
     return cache
 
@@ -362,7 +399,7 @@ def power_off_fra1(demo):
     demo.post("fra1", "PumpDown")
     pump = wait_for("the PumpDown incident", 60, lambda: demo.incident("PumpDown"))
     wait_for_step(demo, pump, 0, 60)
-    say("ann was paged for PumpDown. Simulating a power failure in fra1, after which the global tier must still page bob")
+    say(f"{USER} was paged for PumpDown. Simulating a power failure in fra1, after which the global tier must still page bob")
     for name in ("prometheus-fra1", "fra1/e1", "fra1/e2"):
         demo.cluster.kill(name)
     return pump
@@ -382,13 +419,13 @@ def check_power_failure(demo, pump):
 def check_page(demo, incident):
     """The first one went to whoever is on call, with a link that opens the incident."""
     page = demo.pages_of(incident["id"])[0]
-    if page["target"].split("/")[0] != "ann":
-        raise AssertionError(f"{page['target']} was paged instead of ann, who is on call")
+    if page["target"].split("/")[0] != USER:
+        raise AssertionError(f"{page['target']} was paged instead of {USER}, who is on call")
     url, _, place = page["url"].partition("#")
     status = request(url, user=f"{USER}:{PASSWORD}")[0]
     if status != 200 or not place.startswith(f"/incidents/{incident['id']}"):
         raise AssertionError(f"the link in the page does not open the incident (status {status}): {page['url']}")
-    say(f"The on-call engineer, ann, was paged with a working link: {page['url']}")
+    say(f"The on-call engineer, {USER}, was paged with a working link: {page['url']}")
 
 
 def check(demo):
@@ -439,13 +476,23 @@ def check(demo):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("mode", choices=["show", "check", "down", "prerequisites"])
+    parser.add_argument("mode", choices=["show", "check", "down", "prerequisites", *ACTIONS])
+    parser.add_argument("--site", default="")
     parser.add_argument("--dir", required=True)
     parser.add_argument("--programs", required=True)
     parser.add_argument("--port-base", type=int, required=True)
     args = parser.parse_args()
+    if args.mode in ACTIONS:
+        try:
+            print(quickstart_control.send(args.dir, args.mode, args.site))
+        except (RuntimeError, OSError) as e:
+            print(f"FAILED: {e}", file=sys.stderr)
+            return 1
+        return 0
+    if was_running := quickstart_control.stop(args.dir):
+        say("Stopped the running demo")
     ended = stop_leftovers(os.path.abspath(args.dir))
-    if args.mode == "down" or ended:
+    if (args.mode == "down" and not was_running) or ended:
         say(f"Stopped {ended} processes from an earlier run")
     if args.mode == "down":
         return 0
@@ -458,6 +505,7 @@ def main():
     if args.mode == "prerequisites":
         return 0
     demo = Demo(args)
+    quickstart_control.serve(demo.dir, lambda action, site: perform(demo, action, site))
     try:
         show(demo) if args.mode == "show" else check(demo)
     except (AssertionError, TimeoutError, RuntimeError) as e:
