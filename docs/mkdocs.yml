@@ -29,6 +29,7 @@ markdown_extensions:
 nav:
   - Start:
       - index.md
+      - demo.md
       - get-started.md
       - comparison.md
   - Concepts:
