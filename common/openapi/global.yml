@@ -196,6 +196,12 @@ paths:
           description: Selects the incidents that paged you, that you acknowledged, or that have you as assignee or responder.
           schema: *boolean
         - {name: fold, in: query, description: Omits inhibited and attached incidents whose source or cause is listed., schema: *boolean}
+        - name: with_causes
+          in: query
+          description: >-
+            With `fold`, also lists the open causes of the selected incidents, even if they don't match the filters. They are included in
+            `matching`, but not in `counts`.
+          schema: *boolean
         - {name: folded_under, in: query, description: Selects the incidents that `fold` omits for this source., schema: *text}
         - {name: permissions, in: query, description: Adds `denied`. The default and maximum limit is then 100., schema: *boolean}
         - {name: limit, in: query, description: The maximum number of incidents., schema: {type: integer, minimum: 1, maximum: 10000, default: 500}}

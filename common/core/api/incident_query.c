@@ -52,6 +52,7 @@ int incident_query_parse(struct str query, struct arena *a, struct incident_quer
                                    .by_priority = order.n > 0 && str_eq_c(order, "priority"),
                                    .hides_suppressed = !http_param_bool(&p, "suppressed", true),
                                    .fold = http_param_bool(&p, "fold", false),
+                                   .with_causes = http_param_bool(&p, "with_causes", false),
                                    .permissions = http_param_bool(&p, "permissions", false)};
     if (search.n > INCIDENT_SEARCH_MAX)
         return err_set(err, -EINVAL, "the search text is too long (maximum %d bytes)",

@@ -14,7 +14,7 @@ struct incident_query {
     struct str state, team, site, urgency; /* Each is empty if it does not restrict the list. */
     struct str search;                     /* In lower case. */
     struct str folded_under;
-    bool mine, subteams, by_priority, fold, permissions;
+    bool mine, subteams, by_priority, fold, with_causes, permissions;
     bool hides_suppressed;
     int64_t since_wall_ms; /* Incidents that were resolved earlier are omitted. 0 if not set. */
     uint64_t offset;

@@ -1,13 +1,16 @@
 /* A panel with the most important open incidents, for the home and team views. */
-import { incidentTable, loadIncidents } from "./incident_table.js";
+import { foldedText, incidentTable, loadIncidents } from "./incident_table.js";
 import { element } from "../lib/page.js";
 import { emptyState, panel } from "../lib/ui.js";
 
 const MAX_INCIDENTS = 8;
 
-/** @param {Record<string, string>} filters */
+/**
+ * A cause often belongs to another team, so it is loaded even if it does not match the filters.
+ * @param {Record<string, string>} filters
+ */
 export function loadPanelIncidents(filters) {
-  return loadIncidents({ ...filters, limit: String(MAX_INCIDENTS) });
+  return loadIncidents({ ...filters, fold: "true", with_causes: "true", limit: String(MAX_INCIDENTS) });
 }
 
 /**
@@ -16,10 +19,12 @@ export function loadPanelIncidents(filters) {
  * @param {import("./incident_table.js").Listing} listing
  * @param {import("./incident_table.js").Run} run
  */
-export function panelOfIncidents(title, filters, { incidents, matching }, run) {
+export function panelOfIncidents(title, filters, { incidents, counts }, run) {
   const href = `#/incidents?${new URLSearchParams({ state: "open", ...filters })}`;
-  return panel(title, [incidentTable(incidents, run, { label: title })],
-    element("a", { href }, matching > incidents.length ? `View all ${matching.toLocaleString("en-US")}` : "View in list"));
+  /** @type {(i: import("./incident_table.js").Row) => HTMLElement[]} */
+  const below = i => i.folded ? [element("small", {}, element("a", { href }, `${foldedText(i)} ${i.folded === 1 ? "incident" : "incidents"}`))] : [];
+  return panel(title, [incidentTable(incidents, run, { label: title, below })],
+    element("a", { href }, counts.open > incidents.length ? `View all ${counts.open.toLocaleString("en-US")}` : "View in list"));
 }
 
 /**

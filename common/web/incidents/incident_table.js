@@ -39,6 +39,15 @@ export async function loadIncidents(filters) {
   return listing;
 }
 
+/**
+ * Returns a text such as "3 attached and 2 inhibited".
+ * @param {{folded?: number, folded_attached?: number}} counts
+ */
+export function foldedText({ folded = 0, folded_attached: attached = 0 }) {
+  return [attached && `${attached.toLocaleString("en-US")} attached`, folded > attached && `${(folded - attached).toLocaleString("en-US")} inhibited`]
+    .filter(Boolean).join(" and ");
+}
+
 /** @param {Row} i */
 function needsAck(i) {
   return !i.suppressed && (i.state === "triggered" || (i.state === "acknowledged" && !!i.new_alerts));

@@ -4,7 +4,7 @@ import { bulkBar, bulkResult, isSelected, keepSelection, selectRows, selectionCo
 import { createIncidentDialog } from "./incident_create.js";
 import { filterForm, filtersOf, listAddress, loadChoices, stateTabs, unfilteredAddress } from "./incident_filters.js";
 import { groupTable, loadGroups, needResponse } from "./incident_groups.js";
-import { incidentTable, loadIncidents } from "./incident_table.js";
+import { foldedText, incidentTable, loadIncidents } from "./incident_table.js";
 import { element } from "../lib/page.js";
 import { isCurrent } from "../frame/places.js";
 import { display } from "../frame/renew.js";
@@ -46,14 +46,6 @@ addEventListener("leaveview", () => { selectsAllPages = false; });
 /** @param {number} n */
 function number(n) {
   return n.toLocaleString("en-US");
-}
-
-/**
- * Returns a text such as "3 attached and 2 inhibited".
- * @param {{folded?: number, folded_attached?: number}} counts
- */
-function foldedText({ folded = 0, folded_attached: attached = 0 }) {
-  return [attached && `${number(attached)} attached`, folded > attached && `${number(folded - attached)} inhibited`].filter(Boolean).join(" and ");
 }
 
 /** Returns the displayed rows, in which each expanded source is followed by its folded incidents. */

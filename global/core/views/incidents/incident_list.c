@@ -191,6 +191,11 @@ static void find_sources(struct incident_listing *list)
     }
 }
 
+static bool needs_response(const struct incident *i, enum incident_group group)
+{
+    return group == GROUP_UNACKNOWLEDGED || incident_has_open_request(i);
+}
+
 /* Returns the row of the incident's cause, or NULL if the incident needs a row of its own. */
 static struct listed_incident *cause_row(const struct global *g,
                                          const struct incident_listing *list,
@@ -199,7 +204,7 @@ static struct listed_incident *cause_row(const struct global *g,
     const struct incident_action *d = attachment_of(&e->incident->facts);
     struct listed_incident *cause;
 
-    if (d == NULL || e->group == GROUP_UNACKNOWLEDGED || incident_has_open_request(e->incident))
+    if (d == NULL || needs_response(e->incident, e->group))
         return NULL;
     cause = find_listed(list, incident_get(g, str_from(d->name)));
     if (cause == NULL || cause->source != NULL || attachment_of(&cause->incident->facts) != NULL)
@@ -278,6 +283,24 @@ static int by_priority(const void *a, const void *b)
     return by_position(a, b);
 }
 
+/* Returns the IDs of the causes under which the matching open incidents can be folded. */
+static struct id_map causes_of_matches(const struct global *g, const struct incident_query *q,
+                                       struct str user, struct buf *text)
+{
+    struct id_map causes = {.n = 0};
+
+    if (!q->fold || !q->with_causes)
+        return causes;
+    for (const struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
+        const struct incident_action *d = i->facts.resolved ? NULL : attachment_of(&i->facts);
+
+        if (d != NULL && id_map_find(&causes, str_hash(str_from(d->name))) == 0 &&
+            !needs_response(i, group_of(g, i)) && matches(g, i, q, user, text))
+            id_map_add(&causes, str_hash(str_from(d->name)), 1);
+    }
+    return causes;
+}
+
 struct incident_listing incident_list_build(const struct global *g, const struct incident_query *q,
                                             struct str user, struct arena *a)
 {
@@ -285,15 +308,19 @@ struct incident_listing incident_list_build(const struct global *g, const struct
         .v = ARENA_ARRAY(a, struct listed_incident, incident_count(g) + 1)};
     bool has_attached = false, folds;
     struct buf text CLEARED = BUF_EMPTY;
+    struct id_map causes = causes_of_matches(g, q, user, &text);
 
     for (const struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         struct listed_incident entry = {.incident = i, .position = list.n};
+        bool is_match = matches(g, i, q, user, &text);
 
-        if (!matches(g, i, q, user, &text))
+        if (!is_match && (causes.n == 0 || i->facts.resolved ||
+                          id_map_find(&causes, str_hash(incident_id(i))) == 0))
             continue;
         has_attached = has_attached || attachment_of(&i->facts) != NULL;
         entry.group = group_of(g, i);
-        incident_counts_add(&list.counts, incident_state(i), entry.group);
+        if (is_match)
+            incident_counts_add(&list.counts, incident_state(i), entry.group);
         if (q->by_priority && !i->facts.resolved) {
             entry.low_urgency = incident_is_low_urgency(g, i);
             entry.severity = incident_severity(g, i);
@@ -302,6 +329,7 @@ struct incident_listing incident_list_build(const struct global *g, const struct
             incident_query_has_group(q, entry.group))
             list.v[list.n++] = entry;
     }
+    id_map_clear(&causes);
     list.matching = list.n;
     folds = (q->fold || q->folded_under.n > 0) && (has_attached || inhibited_count(g) > 0);
     if (folds)
