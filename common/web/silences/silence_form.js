@@ -63,16 +63,17 @@ function matcherEditor(lines, id, allowed, annotations) {
   const area = /** @type {HTMLTextAreaElement} */ (element("textarea", { id: "matchers", rows: String(Math.max(3, lines.length + 1)), spellcheck: "false",
     autocapitalize: "off" }, lines.join("\n")));
   const effect = element("p", { id: "preview", role: "status" }), preview = panel("Matching alerts", [alertList([])]);
+  const caution = element("div", { id: "preview-warning" });
   const read = () => matchers.split(area.value.replace(/\n+/g, ","));
   const update = async () => {
     const requested = area.value, wanted = read();
     /** @type {(Node | string)[]} */
     let text = ["Enter at least one matcher, for example alertname=\"DiskFull\"."];
-    let found, tone = "neutral";
+    let found, warning, tone = "neutral";
     try {
       if (wanted.length) {
         found = await matchingAlerts(wanted);
-        text = allowed ? await describeEffect(wanted, id, found, annotations) : await edgeFormLinks(wanted);
+        ({ text, warning } = allowed ? await describeEffect(wanted, id, found, annotations) : { text: await edgeFormLinks(wanted), warning: "" });
         tone = found.alerts ? "info" : "neutral";
       }
     } catch (e) {
@@ -82,6 +83,7 @@ function matcherEditor(lines, id, allowed, annotations) {
     if (requested !== area.value) return;
     effect.className = tone;
     effect.replaceChildren(...text);
+    caution.replaceChildren(...(warning ? [banner("warning", sentence(warning))] : []));
     preview.lastChild?.replaceWith(alertList(wanted, found));
   };
   let timer = 0;
@@ -90,7 +92,7 @@ function matcherEditor(lines, id, allowed, annotations) {
     timer = setTimeout(update, DEBOUNCE_MS);
   });
   update();
-  return { fields: [field("Matchers (an alert must match all of them)", area), effect], preview, read };
+  return { fields: [field("Matchers (an alert must match all of them)", area), caution, effect], preview, read };
 }
 
 /**

@@ -7,6 +7,7 @@ import { edge } from "../tier.js";
 import { sentence } from "../lib/ui.js";
 
 /** @typedef {import("../alerts/alerts.js").List} List */
+/** @typedef {{text: (Node | string)[], warning?: string | undefined}} Effect */
 
 const MAX_NAMED = 5; // Maximum number of alerts or incidents named in a sentence.
 const MAX_LISTED = 10;
@@ -52,10 +53,10 @@ export async function edgeFormLinks(wanted) {
  * @param {string[]} wanted
  * @param {string} id ID of the silence being edited, or "".
  * @param {Record<string, string>} [annotations]
- * @returns {Promise<(Node | string)[]>}
+ * @returns {Promise<Effect>}
  */
 async function globalPreview(wanted, id, annotations) {
-  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[], at_edges: boolean, hint?: string,
+  /** @type {{alerts: number, of_other_teams: number, teams?: string[], incidents: {title: string}[], at_edges: boolean, hint?: string, warning?: string,
    *   local?: {alerts: number, of_other_teams: number, incomplete: boolean}}} */
   const found = await callApi("api/v1/silences/preview", { ...(id ? { id } : {}), matchers: wanted.map(matchers.parse), createdBy: "", comment: "",
     annotations, startsAt: new Date(now()).toISOString(), endsAt: new Date(now() + 3600e3).toISOString() });
@@ -71,7 +72,7 @@ async function globalPreview(wanted, id, annotations) {
       : `${others} matching alerts belong to other teams and are not silenced.`] : []),
     ...(found.hint ? [sentence(found.hint)] : []),
   ].join(" ");
-  return [text, ...(local && (local.of_other_teams || !found.at_edges) ? await edgeFormLinks(wanted) : [])];
+  return { text: [text, ...(local && (local.of_other_teams || !found.at_edges) ? await edgeFormLinks(wanted) : [])], warning: found.warning };
 }
 
 /**
@@ -90,12 +91,12 @@ export async function matchingAlerts(wanted) {
  * @param {string} id ID of the silence being edited, or "".
  * @param {List} found The result of matchingAlerts.
  * @param {Record<string, string>} [annotations]
- * @returns {Promise<(Node | string)[]>}
+ * @returns {Promise<Effect>}
  */
 export async function describeEffect(wanted, id, found, annotations) {
   if (!edge) return globalPreview(wanted, id, annotations);
   const names = found.groups.slice(0, MAX_NAMED).map(g => g.labels.alertname || "(no name)").join(", ");
-  return [previewSentence(found.alerts, names + (found.matching_groups > MAX_NAMED ? " …" : ""))];
+  return { text: [previewSentence(found.alerts, names + (found.matching_groups > MAX_NAMED ? " …" : ""))] };
 }
 
 /**
