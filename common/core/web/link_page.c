@@ -443,15 +443,24 @@ static bool needs_answer(const struct json_view *incident)
 static void add_related(struct buf *b, const struct ack_link *link, const struct json_view *o)
 {
     struct str cause = json_view_text(o, "cause_title");
-    uint64_t n = 0;
+    uint64_t n = 0, causes = 0;
 
-    add(b, cause.n > 0 ? "<p id=cause>Attached to its cause, <b>$</b>.</p>" : "", cause);
-    (void)!JSON_GET(o, NULL, INTO("related_incidents", &n));
-    if (n == 0)
+    if (cause.n > 0 && str_eq_c(json_view_text(o, "state"), "resolved"))
+        add(b, "<p id=cause>Attached to its cause, <b>$</b>.</p>", cause);
+    else if (cause.n > 0)
+        add(b,
+            "<p class=note id=cause>Attached to its cause, <b>$</b>. The incident stays attached "
+            "if you acknowledge or snooze it, so it pages again if it outlasts that cause.</p>",
+            cause);
+    (void)!JSON_GET(o, NULL, INTO("related_incidents", &n), INTO("open_causes", &causes));
+    if (n == 0 && causes == 0)
         return;
     add(b, "<a class=more id=related href='./#/incidents/$'>", link->id);
-    buf_add_fmt(b, "%lu %s began here at about the same time</a>", n,
-                n == 1 ? "incident of another team" : "incidents of other teams");
+    if (causes > 0)
+        add(b, "An outage is also open at this site</a>");
+    else
+        buf_add_fmt(b, "%lu %s alerts that began here at about the same time</a>", n,
+                    n == 1 ? "incident of another team has" : "incidents of other teams have");
 }
 
 /* An edge nests the incident's own fields in its response. */

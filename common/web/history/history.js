@@ -50,6 +50,7 @@ const EVENTS = {
   reassigned: "Reassigned",
   attached: "Attached",
   detached: "Taken back",
+  released: "Attachment ended without a page",
   cause: "Marked as the cause",
   update: "Update",
   step: "Escalation step started",

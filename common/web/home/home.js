@@ -5,6 +5,7 @@ import { incidentPanels, isPagedFirst, loadTeams, onCallLine } from "./home_team
 import { icon } from "../lib/icons.js";
 import { incidentPanel } from "../incidents/incident_panel.js";
 import { loadOpenCounts } from "../incidents/open_counts.js";
+import { outagePanel } from "../incidents/open_outages.js";
 import { displayName } from "../lib/names.js";
 import { callApi, element } from "../lib/page.js";
 import { duration, scheduleLink, teamLink } from "../lib/paging_text.js";
@@ -109,7 +110,7 @@ export async function homeView(run) {
   const ownTeams = shifts ? await loadTeams([...shifts.roles.map(r => r.team), ...me.teams]) : [];
   /** @type {[HTMLElement[] | HTMLElement, import("../incidents/open_counts.js").OpenCounts, import("../status/sites.js").SiteList,
    *   import("../schedules/schedule_groups.js").Group[], HTMLElement | ""]} */
-  const [incidents, counts, { sites }, absences, contacts] = await Promise.all([
+  const [incidents, counts, { sites, outages }, absences, contacts] = await Promise.all([
     me.is_user ? incidentPanels(ownTeams, run) : incidentPanel("Open incidents", {}, "Incidents appear here when critical alerts fire.", run),
     loadOpenCounts(), callApi("api/v1/sites"), me.is_user ? loadGroups({}) : [], me.is_user ? contactsPanel(me) : ""]);
   const teams = me.teams.flatMap((name, n) => [n ? ", " : me.teams.length > 1 ? "Your teams: " : "Your team: ", teamLink(name)]);
@@ -117,6 +118,7 @@ export async function homeView(run) {
   return [
     heading("Home", { ...(teams.length ? { about: teams } : {}), news: `${counts.triggered} triggered, ${counts.acknowledged} acknowledged, ${healthSummary(sites)}` }),
     element("div", { class: "home-top" }, shifts ? onCallCard(shifts, ownTeams) : notAUserCard(me.name), totals(counts, sites)),
+    ...outagePanel(outages),
     ...[incidents].flat(),
     shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts, absences), sitesPanel(sites)), contacts) : sitesPanel(sites),
   ];

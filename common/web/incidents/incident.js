@@ -2,7 +2,7 @@
 import { icon } from "../lib/icons.js";
 import { actionForm, expireOutcome, isOutcomePending, outcomeMessage } from "./incident_actions.js";
 import { escalationPath, failedPages } from "./incident_path.js";
-import { causeNotice, relatedPanels } from "./incident_related.js";
+import { causeNotice, relatedPanels, updatePanel } from "./incident_related.js";
 import { timeline } from "./incident_timeline.js";
 import { members, summaryBelow } from "./members.js";
 import { displayName } from "../lib/names.js";
@@ -29,6 +29,7 @@ export { outcome } from "./incident_actions.js";
  *   ack_ends_at?: string, after_ack?: string[], snoozed_until?: string, snoozed_by?: string, created_by?: string, description?: string,
  *   suppressed?: string, terminal?: string, members: Member[], members_left_out: number, alerts_left_out?: number, timeline?: Entry[],
  *   attached_to?: string, cause_title?: string, release_at?: string, related_incidents?: number, attached_incidents?: number,
+ *   open_causes?: number, update?: import("./open_outages.js").Update,
  *   inhibited_by?: Related[], inhibits?: Related[], inhibits_left_out?: number,
  *   notified?: Record<string, boolean>, you?: string, by_link?: boolean, viewed?: string, called?: boolean, may_return?: boolean,
  *   pages?: {target: string, reason: string, accepted: boolean, refused: boolean, due_at?: string}[],
@@ -240,7 +241,9 @@ export async function incident(id, runAction) {
   const failed = i.state === "resolved" ? [] : failedPages(i);
   const history = edge || i.by_link ? [] : [element("a", { href: `#/history?incident=${encodeURIComponent(body.id)}` }, "View history")];
   document.title = `${i.state === "triggered" ? "● " : ""}${fullTitle(i)}`;
-  return [header(i), response(i, runAction),
+  // The update must not push the Acknowledge button off the first screen of a phone.
+  const update = updatePanel({ ...i, id: body.id }), needsResponse = i.state === "triggered" || i.new_alerts || i.called;
+  return [header(i), ...(needsResponse ? [response(i, runAction), ...update] : [...update, response(i, runAction)]),
     ...(failed.length ? [element("div", { class: "banner critical", id: "failed-pages" }, icon("warning"), element("strong", {}, "Failed pages"), ...failed)] : []),
     element("div", { class: "incident-columns", id: "columns" },
       element("div", {}, ...inhibitionPanel("Inhibited by", i.inhibited_by),

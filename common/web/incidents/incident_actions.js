@@ -26,6 +26,8 @@ const RESULT_MESSAGES = {
     pending: "Your acknowledgement was saved but has not reached all nodes yet, so another page may still be sent." },
   snooze: { done: "Incident snoozed. The snooze ends if the incident resolves.", failed: "Failed to snooze the incident",
     pending: "Your snooze was saved but has not reached all nodes yet, so another page may still be sent." },
+  takeback: { done: "Incident taken back. It is no longer attached, and you are handling it.", failed: "Failed to take the incident back",
+    pending: "The incident was taken back, but the change has not reached all nodes yet, so another page may still be sent." },
   note: { done: "Note added.", failed: "Failed to add the note",
     pending: "Your note was saved but has not reached the other nodes yet." },
   escalate: { done: "Incident escalated.", failed: "Failed to escalate the incident",
@@ -56,8 +58,8 @@ export function outcome(name, response) {
   const caution = warning ? ` ${sentence(warning)}` : "";
   if (skipped) return { text: `Skipped ${skipped}: ${skipped_because}. The other incidents are acknowledged.${caution}`, bad: true };
   if (effective !== false) return { text: (paging ? `${done} Paging ${paging}.` : done) + caution, bad: !!warning };
-  if (sites && ["ack", "snooze", "resolve"].includes(name))
-    return { text: `Your action was saved but has not reached ${sites.join(", ")} yet, so another page may still be sent.${caution}`, bad: true, delivered: done };
+  if (sites && ["ack", "snooze", "takeback", "resolve"].includes(name))
+    return { text: `Your action was saved but has not reached ${sites.join(", ")} yet, so another page may still be sent.${caution}`, bad: true, delivered: done + caution };
   return { pending: true, text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}${caution}`, bad: true };
 }
 
@@ -243,8 +245,9 @@ export function actionForm(i, runAction) {
     if (note.reportValidity()) act(i, "note", runAction);
   });
   const buttons = [
-    (owed || i.may_return || (open && (i.acked_by !== i.you || !!i.attached_to)))
-      && action("ack", owed || !open ? "Acknowledge" : i.attached_to ? "Take back" : "Also acknowledge", "eye", undefined, "y"),
+    (owed || i.may_return || (open && i.acked_by !== i.you))
+      && action("ack", owed || !open ? "Acknowledge" : "Also acknowledge", "eye", undefined, "y"),
+    loggedIn && !edge && !!i.attached_to && action("takeback", "Take back", "left"),
     loggedIn && !edge && action("resolve", "Resolve", "check"),
     (open || i.may_return) && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
     open && !edge && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),

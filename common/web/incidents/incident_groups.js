@@ -37,7 +37,7 @@ function incidentCount(n) {
 /**
  * Acknowledges incidents of one team, and returns the node's response for each incident that it did not skip.
  * @param {Member[]} batch Either triggered incidents, or a single acknowledged incident that has new alerts.
- * @returns {Promise<{id: string, status: number, answer: {error?: string, detail?: string, effective?: boolean}}[]>}
+ * @returns {Promise<{id: string, status: number, answer: {error?: string, detail?: string, effective?: boolean, warning?: string}}[]>}
  */
 async function sendBatch(batch) {
   const { id, team, state } = /** @type {Member} */ (batch[0]);
@@ -96,6 +96,7 @@ async function acknowledge(query, shown) {
       const response = responses.find(r => r.id === incident.id);
       if (!response || response.status >= 400) result.failures.push({ title: incident.title, reason: response?.answer.detail || response?.answer.error || missing });
       else if (response.answer.effective === false) result.unconfirmed++;
+      if (response?.answer.warning) (result.warnings ??= []).push({ title: incident.title, reason: response.answer.warning });
     }
   }
   setBulkResult(result);

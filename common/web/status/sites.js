@@ -1,5 +1,6 @@
 /* The sites, with their health, incidents, alerts, silences and edges. A few sites get a card each, and many sites get a table. */
 import { loadOpenCounts, openCountLinks } from "../incidents/open_counts.js";
+import { outageList, outagePanel } from "../incidents/open_outages.js";
 import * as matchers from "../lib/matchers.js";
 import { ApiError, callApi, count, element } from "../lib/page.js";
 import { scope } from "../silences/silence_preview.js";
@@ -13,7 +14,8 @@ import { badge, button, dialog, emptyState, facts, field, heading, padded, panel
  * @typedef {{site: string, state: string, reachable?: boolean, duty_holder: string, unreachable_since?: string,
  *   last_standby_page_at?: string, streams: Edge[], alerts?: Record<string, number>, local?: import("./sharing.js").Sharing,
  *   roster?: {user: string, schedule?: string}[]}} Site
- * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[]}} SiteList
+ * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[],
+ *   outages?: import("../incidents/open_outages.js").Outage[]}} SiteList
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Maintenance
  * @typedef {{list: SiteList, silences: Maintenance[], counts: import("../incidents/open_counts.js").OpenCounts}} Overview
  */
@@ -198,6 +200,7 @@ async function sitePanel(s, overview, alone) {
   const filter = `site="${s.site}"`, { list } = overview;
   const alerts = alone || !isReachable(s) ? await topAlerts({ filter, newest_first: String(!isReachable(s)) }, { filter }).catch(() => undefined) : undefined;
   return panel(s.site, [
+    ...outageList((list.outages || []).filter(o => o.sites.includes(s.site))),
     padded(siteFacts(s, overview)),
     ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts, newest first"), alerts] : []),
     element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),
@@ -237,6 +240,7 @@ export async function sites(name) {
   document.title = name || `${unreachable.length ? `● ${unreachable.length} unreachable · ` : ""}Sites`;
   return [name ? heading(`Site ${name}`, { parent: ["Sites", "#/sites"], about: [`As seen from ${list.node}`] })
     : heading("Sites", { about: [`${summary}, as seen from ${list.node}`], news: summary }),
+  ...(many ? outagePanel(list.outages) : []),
   all.length ? element("div", { class: "sites" }, ...cards) : emptyState("server", "No sites yet", "A site appears here when its first edge connects to this node."),
   ...(many ? [siteTable(all, overview)] : [])];
 }
