@@ -8,8 +8,9 @@ import { banner, button, dialog, sentence } from "../lib/ui.js";
 
 /**
  * @typedef {import("./incident.js").Incident} Incident
- * @typedef {{text: string, bad: boolean, state?: string, pending?: boolean, delivered?: string}} Outcome `state` is the incident's state
- *   when the message first appeared. `delivered` replaces the text once all sites have received the action.
+ * @typedef {{text: string, bad: boolean, done?: boolean, state?: string, pending?: boolean, delivered?: string}} Outcome `done` is set if the action
+ *   has taken effect, even with a warning. `state` is the incident's state when the message first appeared. `delivered` replaces the text
+ *   once all sites have received the action.
  * @typedef {(work: () => Promise<unknown>) => Promise<void>} RunAction
  */
 
@@ -57,7 +58,7 @@ export function outcome(name, response) {
     /** @type {{effective?: boolean, node?: string, paging?: string, skipped?: number, skipped_because?: string, warning?: string, cut_off?: string[]}} */ (response);
   const caution = warning ? ` ${sentence(warning)}` : "";
   if (skipped) return { text: `Skipped ${skipped}: ${skipped_because}. The other incidents are acknowledged.${caution}`, bad: true };
-  if (effective !== false) return { text: (paging ? `${done} Paging ${paging}.` : done) + caution, bad: !!warning };
+  if (effective !== false) return { text: (paging ? `${done} Paging ${paging}.` : done) + caution, bad: !!warning, done: true };
   if (sites && ["ack", "snooze", "takeback", "resolve"].includes(name))
     return { text: `Your action was saved but has not reached ${sites.join(", ")} yet, so another page may still be sent.${caution}`, bad: true, delivered: done + caution };
   return { pending: true, text: `${pending}${node ? ` Waiting for confirmation from ${node}, the node that pages for this incident.` : ""}${caution}`, bad: true };
@@ -95,8 +96,8 @@ export function outcomeMessage() {
   if (!lastOutcome) return [];
   if (focusesOutcome) setTimeout(() => document.getElementById("outcome")?.focus());
   focusesOutcome = false;
-  const { text, bad } = lastOutcome;
-  return [element("p", { id: "outcome", tabindex: "-1", role: bad ? "alert" : "status", class: bad ? "wrong" : "right" }, text)];
+  const { text, bad, done } = lastOutcome;
+  return [element("p", { id: "outcome", tabindex: "-1", role: bad ? "alert" : "status", class: !bad ? "right" : done ? "wrong caution" : "wrong" }, text)];
 }
 
 /**
@@ -247,7 +248,7 @@ export function actionForm(i, runAction) {
   const buttons = [
     (owed || i.may_return || (open && i.acked_by !== i.you))
       && action("ack", owed || !open ? "Acknowledge" : "Also acknowledge", "eye", undefined, "y"),
-    loggedIn && !edge && !!i.attached_to && action("takeback", "Take back", "left"),
+    loggedIn && !edge && !!i.attached_to && action("takeback", "Take back", "user"),
     loggedIn && !edge && action("resolve", "Resolve", "check"),
     (open || i.may_return) && action("snooze", "Snooze", "clock", () => snoozeDialog("Snooze incident", fromDialog(i, "snooze"))),
     open && !edge && action("escalate", "Escalate", "up", () => confirmEscalation(i), "e"),

@@ -2,7 +2,7 @@
 import { displayName } from "../lib/names.js";
 import { count, element } from "../lib/page.js";
 import { timeDistance } from "../lib/times.js";
-import { badge, panel } from "../lib/ui.js";
+import { badge } from "../lib/ui.js";
 
 /**
  * @typedef {{text: string, by: string, at: string}} Update
@@ -23,7 +23,7 @@ function outageItem(o) {
   return element("li", { class: "item", "data-key": o.id },
     element("a", { class: "name", href: `#/incidents/${encodeURIComponent(o.id)}` }, o.title || "(no title)"), " ", badge("Open outage", "warning"),
     element("div", { class: "labels" }, ...(o.acked_by ? [element("bdi", {}, displayName(o.acked_by)), " is handling it"] : ["Unacknowledged"]),
-      ` · team ${o.team} · ${count(o.attached_incidents, "attached incident")}${sites && ` at ${sites}`}`),
+      ` · team ${o.team} · `, element("span", { class: "nowrap" }, count(o.attached_incidents, "attached incident")), sites && ` at ${sites}`),
     ...(o.update ? [latestUpdate(o.update)] : []));
 }
 
@@ -35,7 +35,10 @@ export function outageList(outages) {
   return outages.length ? [element("ul", { class: "plain outages", "aria-label": "Outages" }, ...outages.map(outageItem))] : [];
 }
 
-/** @param {Outage[]} [outages] A node of an older release does not report them. */
+/**
+ * The panel has no heading, so that the user's first incident stays on the first screen of a phone.
+ * @param {Outage[]} [outages] A node of an older release does not report them.
+ */
 export function outagePanel(outages = []) {
-  return outages.length ? [panel(outages.length > 1 ? "Outages" : "Outage", outageList(outages))] : [];
+  return outages.length ? [element("div", { class: "panel", id: "outages" }, ...outageList(outages))] : [];
 }
