@@ -81,14 +81,15 @@ def test_five_taps_attach_everything_to_the_cause(c, screen):
     review(screen, "dialog", "Choose the cause")
     tap(screen, "#dialog-submit")
     review(screen, "attached", "Attached 40 incidents.")
-    until_all_get(c, "40 attached incidents")
+    until_all_get(c, "39 attached incidents")  # The alarm is only acknowledged.
 
 
-def test_the_list_has_one_row(c, screen):
+def test_the_list_has_only_the_cause_and_the_alarm(c, screen):
     for node in c.globals:
-        wait_for(f"one row at {node}", PATIENCE_S, lambda node=node: [i["title"] for i in c.incidents(node, "?fold=true")] == [CAUSE])
+        wait_for(f"two rows at {node}", PATIENCE_S,
+                 lambda node=node: sorted(i["title"] for i in c.incidents(node, "?fold=true")) == [CAUSE, ALARM])
     screen.open(c.url("g2") + "/#/incidents")
-    review(screen, "list", "40 attached incidents")
+    review(screen, "list", "39 attached incidents")
 
 
 def test_a_new_host_pages_and_each_person_gets_one_update(c, screen):
@@ -109,7 +110,7 @@ def test_a_new_host_pages_and_each_person_gets_one_update(c, screen):
 def test_tocsinctl_attaches_the_new_host_and_sends_an_update(c):
     cause = c.by_title()[CAUSE]["id"][:8]
     c.until_all_nodes("the new host", lambda found: found[GROWING]["state"] == "triggered")
-    assert "40 incidents attached" in c.tocsinctl("incidents", "attach", cause, "--yes").stdout
+    assert "1 incident attached" in c.tocsinctl("incidents", "attach", cause, "--yes").stdout
     c.until_all_nodes("the attachment", lambda found: found[GROWING]["state"] == "acknowledged")
     shown = c.tocsinctl("incidents", "show", c.by_title()[GROWING]["id"]).stdout
     assert f"This incident is attached to {CAUSE}." in shown and "attached_to" not in shown

@@ -5,7 +5,7 @@ import contextlib
 import json
 import os
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from cluster import Cluster, Receiver, free_port_base, wait_for
@@ -38,8 +38,8 @@ def from_now(seconds: int) -> str:
 
 
 class Company(Cluster):
-    def __init__(self, folder: str, programs: str, edge_programs: str) -> None:
-        super().__init__(folder, programs, free_port_base(20), {"fra1": ["e1"]}, ["g1", "g2", "g3"])
+    def __init__(self, folder: str, programs: str, edge_programs: str, nodes: Sequence[str] = ("g1", "g2", "g3")) -> None:
+        super().__init__(folder, programs, free_port_base(20), {"fra1": ["e1"]}, list(nodes))
         self.edge_programs = edge_programs
         self.starts: dict[str, str] = {}  # By host.
         self.receiver = Receiver(self.port("receiver"), self.path("messages.jsonl"))

@@ -139,6 +139,16 @@ def global_views(world: World) -> Iterator[View]:
     yield View("login", "login", user="")
 
 
+def outage_views(world: World) -> Iterator[View]:
+    cause, symptom = world.until_outage()
+    yield View("outage-home", "home")
+    yield View("outage-site", "sites/ams1")
+    yield View("outage-cause", f"incidents/{cause}")
+    yield View("outage-update-dialog", f"incidents/{cause}", ("#update",))
+    yield View("outage-symptom", f"incidents/{symptom}")
+    yield View("outage-silence", f"silences/new?incident={cause}", variant=True)
+
+
 def edge_views() -> Iterator[View]:
     for name in ("alerts", "silences", "status"):
         yield View(f"edge-{name}", name, node="fra1/e1")
@@ -158,7 +168,7 @@ def standby_views(world: World) -> Iterator[View]:
 def views(world: World, variants: bool = True) -> Iterator[View]:
     """The environment variable ONLY selects views by name, such as ONLY="home incident-*"."""
     only = os.environ.get("ONLY", "").split()
-    for view in itertools.chain(global_views(world), edge_views(), standby_views(world)):
+    for view in itertools.chain(global_views(world), edge_views(), standby_views(world), outage_views(world)):
         if any(fnmatch.fnmatch(view.name, pattern) for pattern in only) if only else variants or not view.variant:
             yield view
 

@@ -83,6 +83,15 @@ class World:
             return next((match[1] for match in found if match), None)
         return wait_for("a standby page", 120, paged)
 
+    def until_outage(self) -> tuple[str, str]:
+        """Returns the IDs of a cause with an update and of its attached incident. The first call creates them."""
+        if not self.incident("PduTripped"):
+            self.fire("ams1", [alert("PduTripped", "pdu3.ams1", "critical", "infrastructure", 0, "PDU 3 has tripped", service="power"),
+                               alert("HypervisorDown", "hv9.ams1", "critical", "compute", 0, "hv9 is down", service="vms")])
+            self.act("carol", "attach", "PduTripped", incidents=[self.until_paged("HypervisorDown")], comment="An electrician is on site")
+            wait_for("the outage", 60, lambda: self.ask("/api/v1/sites")["outages"])
+        return self.incident("PduTripped"), self.incident("HypervisorDown")
+
     def write_team_file(self, team: str, text: str) -> None:
         os.makedirs(self.cluster.path("teams", team), exist_ok=True)
         self.cluster.write(f"teams/{team}/team.yml", text)
