@@ -142,7 +142,7 @@ def global_views(world: World) -> Iterator[View]:
 def outage_views(world: World) -> Iterator[View]:
     cause, symptom = world.until_outage()
     yield View("outage-home", "home")
-    yield View("outage-site", "sites/ams1")
+    yield View("outage-sites", "sites")
     yield View("outage-cause", f"incidents/{cause}")
     yield View("outage-update-dialog", f"incidents/{cause}", ("#update",))
     yield View("outage-symptom", f"incidents/{symptom}")
