@@ -1,4 +1,4 @@
-# libcrashvfs.so and libclock_shift.so are built without sanitizers, because they are preloaded into both sanitized and unsanitized daemons.
+# These libraries are built without sanitizers, because they are preloaded into both sanitized and unsanitized daemons.
 add_library(crashvfs SHARED lib/crashvfs_preload.c ../lib/crash_vfs.c)
 target_include_directories(crashvfs PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(crashvfs PRIVATE _GNU_SOURCE)
@@ -7,6 +7,10 @@ target_link_libraries(crashvfs PRIVATE PkgConfig::SQLITE Threads::Threads)
 add_library(clock_shift SHARED lib/clock_shift.c)
 target_compile_definitions(clock_shift PRIVATE _GNU_SOURCE)
 target_compile_options(clock_shift PRIVATE -Wall -Wextra -Wshadow -fno-sanitize=all)
+add_library(virtual_clock SHARED lib/virtual_clock.c) # Used by virtual_time.py.
+target_compile_definitions(virtual_clock PRIVATE _GNU_SOURCE)
+target_compile_options(virtual_clock PRIVATE -Wall -Wextra -Wshadow -Wno-unused-parameter -fno-sanitize=all)
+target_link_libraries(virtual_clock PRIVATE Threads::Threads ${CMAKE_DL_LIBS})
 
 add_executable(crashvfs_probe lib/crashvfs_probe.c)
 target_compile_definitions(crashvfs_probe PRIVATE _GNU_SOURCE)
