@@ -115,6 +115,8 @@ def thursday(f: Fleet) -> None:
 def week(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
     with Fleet(str(tmp_path_factory.mktemp("fleet"))) as f:
         f.federation_extra = f"""forward: {{matchers: ['severity=~"{"|".join(PAGING)}"']}}\n"""
+        if IS_LONG:
+            f.federation_extra += "duty: {fast_failover: false}\n"  # A short lease would expire in each stride.
         try:
             f.launch()
             monday(f)

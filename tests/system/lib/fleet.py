@@ -10,7 +10,7 @@ import time
 import uuid
 from collections.abc import Iterable
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Self
 
 from cluster import PASSWORD, Cluster, free_port_base, request
 from passwords import bcrypt
@@ -55,7 +55,7 @@ class Message(NamedTuple):
 
 
 class Fleet(Cluster):
-    """`other_programs` has the directory of each node that runs another release."""
+    """`other_programs` has the directory of each node that runs another release, and of `tocsinctl` if it does."""
 
     def __init__(self, folder: str, global_nodes: Iterable[str] = ("g1", "g2", "g3")) -> None:
         super().__init__(folder, os.environ["PROGRAMS"], free_port_base(30), {"fra1": ["e1"], "ams1": ["e1"]}, list(global_nodes))
@@ -70,7 +70,7 @@ class Fleet(Cluster):
                 self.ports[f"{site}>{node}"] = self.port(f"{node}/federation")
         self.clock.serve(self.port("receiver"), self.receive)
 
-    def __enter__(self) -> Fleet:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -128,6 +128,16 @@ class Fleet(Cluster):
             self.clock.forget(name)
         return self.clock.call(partial(process.wait, PATIENCE_S))
 
+    def upgrade(self, name: str) -> None:
+        """Restarts a node with the current programs."""
+        assert self.kill(name, signal.SIGTERM) == 0
+        del self.other_programs[name]
+        if name in self.globals:
+            self.start_global(name)
+        else:
+            self.start_edge(*name.split("/"))
+        self.wait(MINUTE / 2)
+
     # ---- time ----
 
     def wait(self, duration_s: float) -> None:
@@ -180,7 +190,8 @@ class Fleet(Cluster):
     def run_as(self, person: str, *arguments: str) -> str:
         """Runs tocsinctl and returns its output."""
         url = f"http://{person}:{PASSWORD}@{self.address(f'{self.globals[-1]}/web')}"
-        done = self.clock.call(partial(subprocess.run, [self.program("tocsinctl"), *arguments], capture_output=True, text=True,
+        program = os.path.join(self.other_programs.get("tocsinctl", self.programs), "tocsinctl")
+        done = self.clock.call(partial(subprocess.run, [program, *arguments], capture_output=True, text=True,
                                        stdin=subprocess.DEVNULL, timeout=PATIENCE_S,
                                        env=self.environment | self.clock.client_environment() | {"TOCSIN_GLOBAL_URL": url, "TZ": "UTC"}))
         assert done.returncode == 0, done.stdout + done.stderr

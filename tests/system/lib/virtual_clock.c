@@ -27,9 +27,10 @@ static int turn_fd, timer_fd = -1;
 /* The store's writer. Without a history, no other thread waits with a timeout. */
 static struct {
     pthread_cond_t *_Atomic cond; /* NULL while the thread works. */
-    int64_t until_ns;
+    pthread_t thread;
+    _Atomic int64_t until_ns;
     sem_t woken, parked;
-} writer;
+} writer = {.until_ns = NEVER};
 
 static int64_t setting(const char *name)
 {
@@ -87,13 +88,18 @@ int fdatasync(int fd)
 int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex,
                            const struct timespec *until)
 {
+    static bool has_run; /* The main thread does not wait for a writer that has just started. */
+
     if (gettid() == getpid())
         return REAL(pthread_cond_timedwait)(cond, mutex, until);
-    writer.until_ns = since_start(until);
+    writer.thread = pthread_self();
     writer.cond = cond;
+    writer.until_ns = since_start(until);
     pthread_mutex_unlock(mutex);
-    sem_post(&writer.parked);
+    if (has_run)
+        sem_post(&writer.parked);
     sem_wait(&writer.woken);
+    has_run = true;
     pthread_mutex_lock(mutex);
     return since_start(until) <= now_ns ? ETIMEDOUT : 0;
 }
@@ -120,6 +126,25 @@ static bool run_writer(void)
     return true;
 }
 
+/* A node that is stopping waits for its writer outside the event loop, here and in pthread_join. */
+int pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
+{
+    if (gettid() != getpid() || !is_signaled)
+        return REAL(pthread_cond_wait)(cond, mutex);
+    pthread_mutex_unlock(mutex);
+    run_writer();
+    return pthread_mutex_lock(mutex);
+}
+
+int pthread_join(pthread_t thread, void **result)
+{
+    if (writer.cond != NULL && pthread_equal(thread, writer.thread)) {
+        writer.cond = NULL;
+        sem_post(&writer.woken);
+    }
+    return REAL(pthread_join)(thread, result);
+}
+
 static void end_turn(int64_t ns)
 {
     ns = timer_ns < ns ? timer_ns : ns;
@@ -139,7 +164,6 @@ int epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms)
         has_started = true;
         epoll_ctl((int)setting("POLL_FD"), EPOLL_CTL_ADD, fd,
                   &(struct epoll_event){.events = EPOLLIN, .data.fd = (int)setting("POLL_KEY")});
-        sem_wait(&writer.parked);
     }
     for (;;) {
         if (timer_ns <= now_ns) {
