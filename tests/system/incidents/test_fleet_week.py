@@ -49,7 +49,7 @@ def idle_until(f: Fleet, when: str) -> None:
     end = seconds(when)
     f.wait(10)  # The last action reaches all nodes before they pause.
     if IS_LONG:
-        f.clock.run_until(end - MINUTE, stride_s=4)
+        f.clock.run_until(end - MINUTE / 2, stride_s=4)
     for at in (at for at in NOTICE_TIMES if f.clock.now < at < end):
         f.clock.skip_to(at - MINUTE / 2)
         f.wait(MINUTE)
