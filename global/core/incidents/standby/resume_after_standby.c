@@ -379,6 +379,9 @@ static bool cover_report(struct global *g, struct incident *i, const struct repo
         return false;
     if (a->revoked || !a->bounded)
         return changed;
+    /* M3: an edge lists the firings of all its answers under one of them. */
+    if (a->snooze_ms == 0 && report->firing.began_mono_ms > a->at_mono_ms + CLOCK_ERROR_MS)
+        return changed;
     if (is_refired(d, report))
         changed |= record_gap_at_site(g, i, report, d, out);
     else if (report->firing.episode.from_mono_ms <= d->ack_mono_ms ||
