@@ -3,6 +3,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/facts/attachments.h"
 #include "common/core/escalation/snooze.h"
 
 #define FIELD(name, member, ...) JSON_FIELD(struct shared_incident, name, member, __VA_ARGS__)
@@ -85,12 +86,22 @@ static const struct json_field answer_fields[] = {
 
 /* ---- writing ---- */
 
-/* Returns whether `b` takes the place of `a` for the firings that both cover. */
-static bool replaces(const struct ack *b, const struct ack *a)
+static bool is_attached(const struct shared_incident *i)
+{
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && ack_is_attachment(a))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether `b` takes the place of `a` for the firings that both cover. R13: a release judges
+ * each acknowledgement by its own firings. */
+static bool replaces(const struct shared_incident *i, const struct ack *b, const struct ack *a)
 {
     if (a->snooze_ms > 0)
         return b->snooze_ms > 0 && !b->only_extends && ack_cmp(b, a) > 0;
-    return b->snooze_ms == 0 && ack_cmp(b, a) > 0;
+    return b->snooze_ms == 0 && ack_cmp(b, a) > 0 && !is_attached(i);
 }
 
 /* Returns whether another active ack replaces `a` for all its firings. The coverage of `a` is then
@@ -98,7 +109,7 @@ static bool replaces(const struct ack *b, const struct ack *a)
 static bool is_covered_by_other_ack(const struct shared_incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (b->revoked || !b->bounded || !replaces(b, a))
+        if (b->revoked || !b->bounded || !replaces(i, b, a))
             continue;
         if (b->firings.omits_wall_ms != 0) /* M9: its cursors do not cover all their rows. */
             continue;
@@ -144,10 +155,23 @@ static bool repeats_alert(const struct firing_set *later, const struct firing_se
     return true;
 }
 
-static void unlist_repeated(struct firing_set *s, const struct firing_set *later)
+/* R13: the first acknowledgement of an alert can outlast the later ones, as an old answer. */
+static bool is_first_for(const struct shared_incident *i, const struct ack *a, uint64_t alert)
+{
+    VEC_EACH (&i->acks, const struct ack, b) {
+        if (!b->revoked && b->snooze_ms == 0 && ack_cmp(b, a) < 0 &&
+            repeats_alert(&b->firings, &a->firings, alert))
+            return false;
+    }
+    return a->snooze_ms == 0;
+}
+
+static void unlist_repeated(const struct shared_incident *i, const struct ack *a,
+                            struct firing_set *s, const struct firing_set *later)
 {
     for (size_t n = 0; n < s->listed.n;) {
-        if (repeats_alert(later, s, s->listed.v[n].alert))
+        if (repeats_alert(later, s, s->listed.v[n].alert) &&
+            !is_first_for(i, a, s->listed.v[n].alert))
             firing_set_unlist(s, s->listed.v[n].alert);
         else
             n++;
@@ -168,8 +192,8 @@ static void put_episodes(struct json_writer *w, const struct shared_incident *i,
     }
     (void)firing_set_merge(&rest, &(struct firing_set){.listed = a->firings.listed});
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (!b->revoked && b->lists_episodes && b->gaps >= a->gaps && replaces(b, a))
-            unlist_repeated(&rest, &b->firings);
+        if (!b->revoked && b->lists_episodes && b->gaps >= a->gaps && replaces(i, b, a))
+            unlist_repeated(i, a, &rest, &b->firings);
     }
     firing_set_write_listed(w, "episodes", &rest);
     firing_set_clear(&rest);
