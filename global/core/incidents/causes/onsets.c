@@ -5,12 +5,16 @@
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
+#include "global/core/incidents/causes/survivors.h"
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/incidents/record/urgency.h"
 
 int64_t report_began_wall_ms(const struct global *g, const struct report *report)
 {
-    return node_now(g).wall_ms - (node_now(g).mono_ms - report->firing.began_mono_ms);
+    int64_t arrived_ms = node_now(g).wall_ms - (node_now(g).mono_ms - report->firing.began_mono_ms);
+    int64_t starts_ms = report_start_wall_ms(report);
+
+    return starts_ms < arrived_ms - OUTAGE_OLD_MS ? starts_ms : arrived_ms;
 }
 
 static int by_site_and_time(const void *left, const void *right)
@@ -37,6 +41,15 @@ bool onsets_end_with(const struct onsets *onsets, const struct onset *next)
 
 /* ---- paged alerts ---- */
 
+static bool has_answer_between(const struct incident *i, int64_t from_wall_ms, int64_t to_wall_ms)
+{
+    VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
+        if (a->at_wall_ms >= from_wall_ms && a->at_wall_ms < to_wall_ms)
+            return true;
+    }
+    return false;
+}
+
 /* Completes the onset, or returns false if no page has named the alert. */
 static bool find_first_page(const struct global *g, const struct report *report, struct onset *o)
 {
@@ -53,6 +66,9 @@ static bool find_first_page(const struct global *g, const struct report *report,
     if (!is_known || report->suppression.ended_wall_ms <= messages->v[n].sent_wall_ms)
         o->wall_ms = max_i64(o->wall_ms, report->suppression.ended_wall_ms);
     o->paged_wall_ms = is_known ? messages->v[n].sent_wall_ms : o->wall_ms;
+    /* R13: an alert that was answered before its first page is no news when that page is sent. */
+    if (has_answer_between(report->incident, o->wall_ms, o->paged_wall_ms))
+        o->paged_wall_ms = o->wall_ms;
     return true;
 }
 

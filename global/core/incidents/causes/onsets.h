@@ -18,6 +18,8 @@ struct onsets {
     size_t n, cap;
 };
 
+/* Returns when the firing arrived, so that senders' clocks do not matter. An alert that was already
+ * old by then, as at a cutover, counts from its startsAt. */
 int64_t report_began_wall_ms(const struct global *g, const struct report *report);
 /* Sorts by site, and then by time. */
 void onsets_sort(struct onsets *onsets);
