@@ -5,6 +5,7 @@
 #include "common/core/escalation/facts/attachments.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/incidents/causes/onsets.h"
 #include "global/core/incidents/firings/ack_coverage.h"
 #include "global/core/incidents/record/firing_by_site.h"
 #include "global/core/incidents/record/incident_table.h"
@@ -16,9 +17,14 @@ struct incident *attachment_cause(const struct global *g, const struct incident 
     return d != NULL ? incident_get(g, str_from(d->name)) : NULL;
 }
 
-static bool was_firing_at(const struct report *report, int64_t mono_ms)
+static int64_t began_mono(const struct global *g, const struct report *report)
 {
-    return !report_was_always_left_out(report) && report->firing.began_mono_ms <= mono_ms &&
+    return node_now(g).mono_ms - (node_now(g).wall_ms - report_began_wall_ms(g, report));
+}
+
+static bool was_firing_at(const struct global *g, const struct report *report, int64_t mono_ms)
+{
+    return !report_was_always_left_out(report) && began_mono(g, report) <= mono_ms &&
            (report->s.firing || report->firing.episode.to_mono_ms >= mono_ms);
 }
 
@@ -26,29 +32,33 @@ struct outage_start outage_start_of(const struct global *g, const struct inciden
                                     int64_t attached_mono_ms)
 {
     int64_t newest_ms = LONG_AGO_MS, first_ms = attached_mono_ms;
+    int64_t opened_ms = past_wall_to_mono(g, cause->opened_wall_ms);
     bool had_old = false, has_newer = false;
     const struct report *report;
 
-    if (past_wall_to_mono(g, cause->opened_wall_ms) >= attached_mono_ms - OUTAGE_OLD_MS)
+    /* A cause opens after its attachment if it was rebuilt from the edges' alerts. */
+    if (opened_ms >= attached_mono_ms - OUTAGE_OLD_MS && opened_ms <= attached_mono_ms)
         return (struct outage_start){.wall_ms = cause->opened_wall_ms};
+    if (opened_ms > attached_mono_ms) /* Its newest alert may have been lost. */
+        newest_ms = attached_mono_ms;
     TAILQ_FOREACH (report, &cause->reports, incident_link) {
-        if (was_firing_at(report, attached_mono_ms))
-            newest_ms = max_i64(newest_ms, report->firing.began_mono_ms);
+        if (was_firing_at(g, report, attached_mono_ms))
+            newest_ms = max_i64(newest_ms, began_mono(g, report));
     }
     TAILQ_FOREACH (report, &cause->reports, incident_link) {
-        bool is_old = report->firing.began_mono_ms < newest_ms - OUTAGE_OLD_MS;
+        bool is_old = began_mono(g, report) < newest_ms - OUTAGE_OLD_MS;
 
         has_newer |= !is_old && report->holds_open && report_is_pageable(report);
-        if (!was_firing_at(report, attached_mono_ms))
+        if (!was_firing_at(g, report, attached_mono_ms))
             continue;
         had_old |= is_old;
         if (!is_old)
-            first_ms = min_i64(first_ms, report->firing.began_mono_ms);
+            first_ms = min_i64(first_ms, began_mono(g, report));
     }
-    if (!had_old)
+    if (!had_old && opened_ms <= attached_mono_ms)
         return (struct outage_start){.wall_ms = cause->opened_wall_ms};
     return (struct outage_start){node_now(g).wall_ms - (node_now(g).mono_ms - first_ms),
-                                 !has_newer};
+                                 had_old && !has_newer};
 }
 
 int64_t outage_start_wall_ms(const struct global *g, const struct incident *cause)
@@ -83,6 +93,19 @@ struct attachment_answers attachment_answers_of(const struct global *g, const st
     return ret;
 }
 
+/* A longer snooze extends the attachment to firings that begin after its own end. */
+static bool is_attached_alert(const struct report *report, uint64_t covering, uint64_t snoozes)
+{
+    const struct ack_list *l = &report->incident->facts.shared.acks;
+
+    VEC_EACH (l, const struct ack, a) {
+        if ((snoozes & ack_bit(l, a)) != 0 &&
+            ((covering & ack_bit(l, a)) != 0 || snooze_includes(a, report)))
+            return true;
+    }
+    return false;
+}
+
 uint64_t survivor_answers(const struct global *g, const struct report *report,
                           struct attachment_answers answers)
 {
@@ -91,7 +114,7 @@ uint64_t survivor_answers(const struct global *g, const struct report *report,
 
     if (!report->holds_open && report_is_in_gap(g, i, report))
         covering = ack_coverage_answers(g, i, report);
-    if ((covering & answers.snoozes) == 0 || (covering & answers.old) != 0)
+    if ((covering & answers.old) != 0 || !is_attached_alert(report, covering, answers.snoozes))
         return 0;
     /* M3: an answer after the end of the snooze has replaced it, for example on standby. */
     return ack_list_snooze_of(&i->facts.shared.acks, covering) != NULL ? covering : 0;

@@ -19,8 +19,7 @@ bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
     return !a->bounded || (i->rule != NULL && i->rule->ack_covers_all);
 }
 
-/* M3: a snooze also covers the later firings of its alerts. */
-static bool is_snoozed(const struct ack *a, const struct report *report)
+bool snooze_includes(const struct ack *a, const struct report *report)
 {
     const struct firing f = report_firing(report);
     bool lists_all = a->firings.listed.n > 0 && a->firings.listed.n < LISTED_EPISODES_MAX &&
@@ -49,7 +48,7 @@ static bool covers(const struct global *g, const struct incident *i, const struc
         return true;
     /* A snooze stays in the list after its end if only the alerts of other answers are firing. */
     if (a->snooze_ms > 0 && report->firing.began_mono_ms < ack_snooze_end_mono(a) &&
-        is_snoozed(a, report))
+        snooze_includes(a, report))
         return true;
     if (a->lapsed)
         return false;

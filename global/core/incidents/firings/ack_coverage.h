@@ -30,6 +30,10 @@ void ack_coverage_review(struct global *g, struct incident *i);
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
+/* Returns whether the snooze was given for the report's alert. M3: until the snooze ends, it also
+ * covers that alert's later firings. */
+bool snooze_includes(const struct ack *a, const struct report *report);
+
 /* Returns the set of all acks that cover the report (see ack_bit), even if it is not firing. */
 uint64_t ack_coverage_answers(const struct global *g, const struct incident *i,
                               const struct report *report);
