@@ -139,7 +139,8 @@ void cause_acknowledge(struct global *g, struct incident *cause, struct str user
 void attach_finish(struct global *g, const struct attach_request *r, struct out *out)
 {
     /* A further answer would make this user the cause's responder. */
-    if (!incident_acked(r->cause) || acks_need_renewal(r->cause))
+    if (!incident_acked(r->cause) || r->cause->facts.shared.new_alerts.n > 0 ||
+        acks_need_renewal(r->cause))
         cause_acknowledge(g, r->cause, r->user, out);
     (void)update_record(g, r->cause, ACTION_CAUSE, r->user, r->comment, out);
 }
