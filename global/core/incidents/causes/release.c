@@ -140,7 +140,7 @@ enum attachment_state attachment_review(struct global *g, struct incident *i, st
     state = release_from_cause(g, i, obstacle, out);
     /* If two incidents are attached to each other, the first release must not prevent the second.
      */
-    if (cause != NULL && !cause->facts.resolved && is_attached_to(&cause->facts, i->id))
+    if (cause != NULL && is_attached_to(&cause->facts, i->id))
         (void)release_from_cause(g, cause, "is attached to another incident", out);
     return state;
 }
