@@ -167,28 +167,44 @@ static bool has_all_sites(const struct incident *alarm, const struct onsets *ons
     return true;
 }
 
-static const struct incident *raised_alarm(const struct global *g)
+/* Returns the alarm's latest occurrence, even if it has resolved. */
+static const struct incident *last_alarm(const struct global *g)
 {
     char key[2 * SHA256_BYTES + 1];
     const struct dedup *d;
 
     sha256_hex(OUTAGE_ALERTNAME, strlen(OUTAGE_ALERTNAME), key);
     d = dedup_find(g, (struct str){key, DEDUP_KEY_N});
-    if (d == NULL || d->last == NULL || d->last->system == NULL)
-        return NULL;
-    return d->last->system->resolved ? NULL : d->last;
+    return d != NULL && d->last != NULL && d->last->system != NULL ? d->last : NULL;
+}
+
+/* R13: an alert that flaps during the repair must not reopen an answered alarm, so only the pages
+ * after the last answer can raise it again. */
+static struct onsets onsets_after(const struct global *g, const struct incident *ended,
+                                  struct arena *a)
+{
+    int64_t now_ms = node_now(g).wall_ms, recent_ms = now_ms - OUTAGE_WINDOW_MS;
+
+    VEC_EACH (&ended->facts.shared.acks, const struct ack, answer) {
+        if (!answer->revoked && answer->at_wall_ms <= now_ms)
+            recent_ms = max_i64(recent_ms, answer->at_wall_ms);
+    }
+    return onsets_coinciding(g, INT64_MIN, recent_ms, a);
 }
 
 int64_t outage_alarm_check(struct global *g, int64_t *page_mono_ms, struct out *out)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    const struct incident *alarm = raised_alarm(g);
+    const struct incident *last = last_alarm(g);
+    const struct incident *alarm = last != NULL && !last->system->resolved ? last : NULL;
     /* After a manual resolve, old incidents must not keep the next outage from raising the alarm.
      */
     bool is_open = alarm != NULL && !alarm->facts.resolved;
     struct onsets onsets = {.n = 0};
 
-    if (outage_alarm_is_enabled(g))
+    if (outage_alarm_is_enabled(g) && last != alarm)
+        onsets = onsets_after(g, last, a);
+    else if (outage_alarm_is_enabled(g))
         onsets = outage_onsets(g, is_open ? alarm->opened_wall_ms : node_now(g).wall_ms, a);
     /* M3: a manual resolve does not cover a new site, which opens the next occurrence. */
     if (alarm != NULL && (onsets.n == 0 || (!is_open && !has_all_sites(alarm, &onsets))))
