@@ -25,6 +25,7 @@ struct open_incidents {
         const struct incident *incident;
         unsigned severity;
         bool answered;
+        bool in_outage; /* It is attached or a cause, so it precedes the standing incidents. */
     } listed[HANDOVER_LISTED_MAX];
     size_t listed_n;
 };
