@@ -3,19 +3,10 @@
 #include "common/base/json/json_fields.h"
 
 /* The names are in the order of the bits. */
-static const char *const names[] = {"snooze",
-                                    "short_lease",
-                                    "manual_incidents",
-                                    "outrank",
-                                    "probe",
-                                    "link_page",
-                                    "abridged_mirrors",
-                                    "message_links",
-                                    "partial_mirrors",
-                                    "leave_suppressed",
-                                    "edits",
-                                    "snapshots",
-                                    "attach"};
+static const char *const names[] = {
+    "snooze",    "short_lease",      "manual_incidents", "outrank",         "probe",
+    "link_page", "abridged_mirrors", "message_links",    "partial_mirrors", "leave_suppressed",
+    "edits",     "snapshots",        "attach",           "keep_attached"};
 
 void capabilities_write(struct json_writer *w, unsigned set)
 {

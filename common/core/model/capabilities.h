@@ -16,6 +16,7 @@ enum capability {
     CAN_EDITS = 1024,
     CAN_SNAPSHOTS = 2048, /* The edge shares its local alerts and silences. */
     CAN_ATTACH = 4096,
+    CAN_KEEP_ATTACHED = 8192, /* An acknowledgement does not end an attachment (R13). */
 };
 
 struct json_object;

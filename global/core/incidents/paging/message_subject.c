@@ -5,6 +5,7 @@
 #include "common/core/escalation/facts/attachments.h"
 #include "common/core/page_text/alert_subject.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/replication/node_status.h"
 #include "global/core/cluster/sites/episodes.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/incidents/record/grouping.h"
@@ -197,6 +198,14 @@ static bool escalates_new_alerts(const struct notice_page *page,
            since_wall_ms > answered->v[0]->s.starts_wall_ms;
 }
 
+/* R13: the page after a release is about the survivors, and not about the old alerts. */
+static bool follows_release(const struct incident *i, const struct notice_page *page,
+                            const struct listed_reports *answered)
+{
+    return str_starts(page->reason, STR("ack_ended")) && answered->n > 0 &&
+           latest_cause_id(&i->facts) != NULL;
+}
+
 /* M3: the notice of an acknowledgement only counts the alerts that it does not cover, unless no
  * others are firing. */
 static struct unanswered_alerts split_unanswered(const struct incident *i,
@@ -247,6 +256,7 @@ struct message_subject message_subject_of(const struct global *g, const struct i
     }
     if (page->event == NOTICE_PAGE &&
         (is_for_new || by_rank[RANK_PAGED_BEFORE].n > 0 ||
+         follows_release(i, page, &by_rank[RANK_ANSWERED]) ||
          escalates_new_alerts(page, &by_rank[RANK_ANSWERED], s.new_since_wall_ms)))
         s.new_n = by_rank[RANK_UNANSWERED].total;
     if (page->event == NOTICE_ACKNOWLEDGED && i->facts.shared.new_alerts.n > 0)
@@ -306,6 +316,22 @@ struct str incident_shown_title(const struct incident *i, struct arena *a)
                              alerts_detail(a, alerts, n, incident_detail(i, a)));
 }
 
+static struct str attachment_text(const struct global *g, const struct incident_action *d,
+                                  struct arena *a)
+{
+    struct str older = node_lacking(g, CAN_KEEP_ATTACHED);
+
+    if (older.n > 0)
+        return arena_fmt(a,
+                         "Global node " STR_FMT
+                         " runs an older release, which ends the attachment to %s. Attach the "
+                         "incident again so that it pages if it outlasts that cause.",
+                         STR_ARG(older), d->text);
+    return arena_fmt(
+        a, "The incident stays attached to %s, so it pages again if it outlasts that cause.",
+        d->text);
+}
+
 struct str incident_unanswered_text(const struct global *g, const struct incident *i,
                                     struct arena *a)
 {
@@ -314,9 +340,7 @@ struct str incident_unanswered_text(const struct global *g, const struct inciden
     struct str attached = STR_EMPTY;
 
     if (d != NULL && !i->facts.resolved)
-        attached = arena_fmt(
-            a, "The incident stays attached to %s, so it pages again if it outlasts that cause.",
-            d->text);
+        attached = attachment_text(g, d, a);
     if (i->facts.shared.new_alerts.n == 0)
         return attached;
     return sentences_join(unanswered_text(message_subject_of(g, i, &notice, a).unanswered, a),
