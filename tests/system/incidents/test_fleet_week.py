@@ -148,7 +148,7 @@ def shift(day: str, team: str, incidents: int) -> list[str]:
 
 
 FOUND, UPDATE = "Thu Cause found: SwitchDown", "Thu Update: SwitchDown"
-NEWS = [FOUND, FOUND, UPDATE, UPDATE]  # Olga attaches twice, and sends two updates.
+NEWS = [FOUND, UPDATE, UPDATE]  # Only the database team is told about the late symptom.
 EXPECTED = {
     "olga": ["Thu root: TocsinOutageAcrossTeams at fra1", *NEWS, "Thu Resolved: TocsinOutageAcrossTeams at fra1"],
     "omar": shift("Fri", "root", 0),

@@ -131,19 +131,39 @@ static void send_to_all(struct global *g, const struct update *u, struct user_no
         daily_receipts_publish(g, 0, out);
 }
 
-void update_message_send(struct global *g, struct incident *cause, struct str text, bool announces,
+/* Without a comment, attaching further incidents is news only for the teams of those. */
+static struct update_recipients find_recipients(const struct global *g,
+                                                const struct incident *cause,
+                                                const struct update *u, int64_t announced_wall_ms,
+                                                struct arena *a)
+{
+    int64_t since_wall_ms = outage_start_wall_ms(g, cause) - OUTAGE_OLD_MS;
+    struct incident_set added = {.n = 0};
+    struct update_recipients ret;
+
+    if (u->text.n > 0 || announced_wall_ms == 0)
+        return update_recipients_of(g, &u->concerned, since_wall_ms, a);
+    VEC_EACH (&u->attached, struct incident *const, i) {
+        if (attachment_snooze(&(*i)->facts)->at_wall_ms > announced_wall_ms)
+            *VEC_PUSH(&added) = *i;
+    }
+    ret = update_recipients_of(g, &added, since_wall_ms, a);
+    incident_set_clear(&added);
+    return ret;
+}
+
+void update_message_send(struct global *g, struct incident *cause, struct update_content c,
                          struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct update u = {.text = text,
+    struct update u = {.text = c.text,
                        .url = link_url(g, "incidents", incident_id(cause), NULL, false, a)};
 
     find_incidents(g, cause, &u);
-    u.announces = announces && u.concerned.n > 1;
+    u.announces = c.announces && u.concerned.n > 1;
     u.handling = describe_handling(g, cause, &u.attached, a);
-    u.recipients =
-        update_recipients_of(g, &u.concerned, outage_start_wall_ms(g, cause) - OUTAGE_OLD_MS, a);
-    if (u.announces || text.n > 0)
+    u.recipients = find_recipients(g, cause, &u, c.announced_wall_ms, a);
+    if (u.announces || c.text.n > 0)
         send_to_all(g, &u,
                     (struct user_notice_content){
                         .about = incident_id(cause),

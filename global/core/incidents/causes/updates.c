@@ -78,13 +78,18 @@ static bool may_send(const struct global *g, const struct incident *i,
 
 /* ---- what to send ---- */
 
-static bool has_waiting_announcement(const struct global *g, const struct incident *i)
+static struct update_content find_announcements(const struct global *g, const struct incident *i)
 {
+    struct update_content c = {.announces = false};
+
     VEC_EACH (&i->facts.actions, const struct incident_action, d) {
-        if (is_waiting(g, d) && action_is(d, ACTION_CAUSE))
-            return true;
+        if (!action_is(d, ACTION_CAUSE))
+            continue;
+        c.announces |= is_waiting(g, d);
+        if (d->announced)
+            c.announced_wall_ms = max_i64(c.announced_wall_ms, d->at_wall_ms);
     }
-    return false;
+    return c;
 }
 
 /* The newest text comes first, because a service may truncate the message. */
@@ -108,11 +113,12 @@ void updates_send_due(struct global *g, struct incident *i, struct out *out)
 {
     const struct incident_action *d = first_waiting(g, i);
     struct buf text CLEARED = BUF_EMPTY;
-    bool announces;
+    struct update_content content;
 
     if (d == NULL || update_wait_ms(g, i) > 0 || !may_send(g, i, d))
         return;
-    announces = has_waiting_announcement(g, i);
+    content = find_announcements(g, i);
     take_texts(g, i, &text);
-    update_message_send(g, i, buf_str(&text), announces, out);
+    content.text = buf_str(&text);
+    update_message_send(g, i, content, out);
 }
