@@ -101,6 +101,7 @@
 #include "global/core/oncall/user_notices.h"
 #include "global/core/shutdown.h"
 #include "global/core/state_digest.h"
+#include "global/core/views/sharing/newest_warning.h"
 #include "global/core/views/sharing/receive.h"
 #include "global/core/views/simulation/simulate_api.h"
 
@@ -608,6 +609,7 @@ static const struct global_events events = {
     .on_incident_review = cause_watch_on_incident,
     .release_expired_attachment = attachment_release_expired,
     .other_outages_text = open_outages_text,
+    .newest_warning_text = newest_warning_text,
     .new_engine = global_new,
 };
 

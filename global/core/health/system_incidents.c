@@ -4,6 +4,7 @@
 #include "common/core/monitoring/expiry_bands.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
+#include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/paging_duty_lease.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
@@ -48,13 +49,16 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
                         {STR_INIT("severity"), STR_INIT("critical")},
                         {STR_INIT("site"), str_from(site->name)}};
     struct str open = silent ? standby_describe_open_incidents(g, site, a) : STR_EMPTY;
+    /* The warning comes early, because a text message may be truncated. */
+    struct str warning = silent ? node_events(g)->newest_warning_text(g, site, a) : STR_EMPTY;
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a,
-                             "Site %s is unreachable: none of its edges is in contact with global "
-                             "node %s or its peers.%s" STR_FMT,
-                             site->name, node_name(g),
-                             open.n > 0 ? " Open incidents at the site: " : "", STR_ARG(open)),
+        .summary = arena_fmt(
+            a,
+            "Site %s is unreachable. " STR_FMT
+            "%sNone of the site's edges is in contact with global node %s or its peers.%s" STR_FMT,
+            site->name, STR_ARG(warning), warning.n > 0 ? " " : "", node_name(g),
+            open.n > 0 ? " Open incidents at the site: " : "", STR_ARG(open)),
         .resolved = !silent};
     struct str key = arena_fmt(a, "TocsinSiteSilent\xff%s", site->name);
     struct incident *i;

@@ -144,6 +144,13 @@ struct global_events {
     /* An incident has changed, and is about to be reconciled. The callback may end its answers. */
     void (*on_incident_review)(struct global *g, struct incident *i, struct out *out);
 
+    /* ---- from health/ ---- */
+
+    /* Returns a sentence about the newest warning that the site has shared, or "". It is only for
+     * display (R14). */
+    struct str (*newest_warning_text)(const struct global *g, const struct site *site,
+                                      struct arena *a);
+
     /* ---- from preview/ ---- */
 
     /* Creates the second engine that a simulation needs. */
