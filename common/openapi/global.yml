@@ -2250,6 +2250,16 @@ components:
           type: object
           description: The number of active forwarded and local alerts for each known severity and `other`, and of `suppressed` alerts.
           additionalProperties: *integer
+        worst_alerts:
+          type: array
+          description: >-
+            Up to 3 names of active forwarded and local alerts, ordered by severity and then by the number of alerts.
+            If the site has many alerts of one severity, the names come from a sample.
+          items:
+            type: object
+            properties:
+              alertname: {type: string, description: The first 200 bytes of the name.}
+              severity: {type: string, description: A known severity or `other`.}
         local:
           type: object
           description: The local alerts and silences that the site shares.

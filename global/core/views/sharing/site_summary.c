@@ -12,22 +12,60 @@
 #include "global/core/oncall/overrides.h"
 #include "global/core/views/sharing/site_union.h"
 
+#define WORST_NAMES 3
+#define TALLIED_NAMES 32
+/* Reading a name is much slower than counting an alert, and the response is written in one step.
+ * All sites together therefore read only this many names of each severity. */
+#define NAMES_READ_MAX 10000
+#define NAMES_READ_PER_SITE_MIN 50
+
+/* The names of a site's active alerts of one severity. */
+struct name_tally {
+    struct {
+        struct str name;
+        uint64_t alerts;
+    } v[TALLIED_NAMES];
+    size_t n, reads_left;
+};
+
 struct counts {
+    struct name_tally names[OVERVIEW_RANKS];
     uint64_t active[OVERVIEW_RANKS], suppressed;
     uint64_t alerts, silences, omitted_alerts, omitted_silences; /* Only the local ones. */
 };
+
+static void tally_name(struct name_tally *t, struct labels l, unsigned alerts)
+{
+    struct str name = labels_get(l, STR("alertname"));
+    size_t i = 0;
+
+    t->reads_left--;
+    while (i < t->n && !str_eq(t->v[i].name, name))
+        i++;
+    if (i == TALLIED_NAMES)
+        return;
+    t->n += i == t->n;
+    t->v[i].name = name;
+    t->v[i].alerts += alerts;
+}
 
 static void count_forwarded(struct counts *c, const struct stream *s)
 {
     const struct report *report;
 
     TAILQ_FOREACH (report, &s->reports, stream_link) {
+        unsigned rank;
+
         if (!report->holds_open || report_is_duplicate(report, NULL))
             continue;
-        if (!report_is_pageable(report))
+        if (!report_is_pageable(report)) {
             c->suppressed++;
-        else
-            c->active[overview_rank(labels_get(report->s.labels, STR("severity")))]++;
+            continue;
+        }
+        rank = overview_rank(labels_get(report->s.labels, STR("severity")));
+        c->active[rank]++;
+        if (c->names[rank].reads_left > 0)
+            tally_name(&c->names[rank], report->s.labels, 1);
     }
 }
 
@@ -48,20 +86,74 @@ static void count_local(struct counts *c, const struct snapshot_entry *e, struct
     }
 }
 
-static void put_severities(struct json_writer *w, const struct site *site, struct counts c)
+/* The keys of the records are hashes, so the first records are a fair sample. */
+static void tally_local(struct counts *c, const struct snapshot_entry *e)
 {
+    struct name_tally *t = &c->names[e->severity];
+    struct unpacked_record unpacked;
+
+    if ((e->kind == SNAPSHOT_ALERT || e->kind == SNAPSHOT_OMITTED_ALERTS) &&
+        e->state == SNAPSHOT_ACTIVE && t->reads_left > 0)
+        tally_name(t, snapshot_entry_unpack(e, &unpacked)->labels, e->omitted > 0 ? e->omitted : 1);
+}
+
+static const char *rank_name(unsigned rank)
+{
+    return rank + 1 < OVERVIEW_RANKS ? overview_rank_name(rank) : "other";
+}
+
+/* Removes and returns the name with the most alerts. The tally must not be empty. */
+static struct str take_most_frequent(struct name_tally *t)
+{
+    size_t best = 0;
+    struct str name;
+
+    for (size_t i = 1; i < t->n; i++) {
+        if (t->v[i].alerts > t->v[best].alerts ||
+            (t->v[i].alerts == t->v[best].alerts && str_cmp(t->v[i].name, t->v[best].name) < 0))
+            best = i;
+    }
+    name = t->v[best].name;
+    t->v[best] = t->v[--t->n];
+    return name;
+}
+
+static void put_worst(struct json_writer *w, struct counts *c)
+{
+    size_t n = 0;
+
+    json_key_array(w, "worst_alerts");
+    for (unsigned rank = 0; rank < OVERVIEW_RANKS; rank++) {
+        for (; n < WORST_NAMES && c->names[rank].n > 0; n++) {
+            struct str name = snapshot_text(take_most_frequent(&c->names[rank]));
+
+            JSON_OBJECT(w, KV("alertname", name), KV("severity", rank_name(rank)));
+        }
+    }
+    json_close_array(w);
+}
+
+static void put_alerts(struct json_writer *w, const struct global *g, const struct site *site,
+                       struct site_union u, struct counts *c)
+{
+    size_t reads =
+        (size_t)max_i64(NAMES_READ_PER_SITE_MIN, NAMES_READ_MAX / (int64_t)site_count(g));
     const struct stream *s;
 
+    for (unsigned rank = 0; rank < OVERVIEW_RANKS; rank++)
+        c->names[rank].reads_left = reads;
     TAILQ_FOREACH (s, &site->streams, site_link) {
         if (s->firing_n > 0)
-            count_forwarded(&c, s);
+            count_forwarded(c, s);
     }
+    VEC_EACH (&u, const struct site_record, it)
+        tally_local(c, it->entry);
     json_key_object(w, "alerts");
     for (unsigned rank = 0; rank < OVERVIEW_RANKS; rank++)
-        json_put_u64(w, rank + 1 < OVERVIEW_RANKS ? overview_rank_name(rank) : "other",
-                     c.active[rank]);
-    json_put_u64(w, "suppressed", c.suppressed);
+        json_put_u64(w, rank_name(rank), c->active[rank]);
+    json_put_u64(w, "suppressed", c->suppressed);
     json_close_object(w);
+    put_worst(w, c);
 }
 
 static void add_on_call(struct json_writer *w, const struct global *g, const struct schedule *s,
@@ -119,7 +211,7 @@ void site_summary_put(struct json_writer *w, const struct global *g, const struc
     VEC_EACH (&u, const struct site_record, it)
         count_local(&c, it->entry, node_now(g));
     if (with_alerts)
-        put_severities(w, site, c);
+        put_alerts(w, g, site, u, &c);
     json_key(w, "local");
     JSON_OBJECT(w, KV("state", sharing_state_name(status.state)), KV("age_ms", status.age_ms),
                 KV("alerts", c.alerts), KV("silences", c.silences),
