@@ -140,6 +140,7 @@ paths:
                   site: {type: string, description: The site of a federated edge.}
                   other_sites: {type: string, description: "The other sites whose edges are in the cluster of this edge, separated by commas."}
                   standby: {type: boolean, description: Whether a federated edge is on standby.}
+                  login_is_creator: {type: boolean, description: Whether an edge records the login as the creator of a silence and ignores `createdBy`.}
                   unreachable: {type: integer, description: The number of sites that a global node cannot reach.}
                   unreachable_sites: {<<: *texts, description: The names of up to 5 of these sites.}
                   denied: {type: object, description: The error message for each action that is not allowed., additionalProperties: *text}

@@ -43,6 +43,17 @@ async function completions(text, values) {
 }
 
 /**
+ * Fetches the completions for the last matcher of a list. Each one is a whole matcher, or a label name followed by `="`.
+ * @param {string[]} earlier The complete matchers, which narrow the suggestions.
+ * @param {string} typed
+ * @returns {Promise<[string, number][]>} Each completion with its number of alerts.
+ */
+export async function matcherCompletions(earlier, typed) {
+  const found = await completions([...earlier, typed].join(", "), true);
+  return found.map(([line, n]) => [line.slice(lastMatcherStart(line)).trim(), n]);
+}
+
+/**
  * Creates a datalist for an input and updates it as the user types.
  * @param {HTMLInputElement} input
  * @param {boolean} values

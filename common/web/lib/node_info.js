@@ -3,7 +3,7 @@ import { callApi } from "./page.js";
 
 /**
  * @typedef {{node: string, site?: string, standby?: boolean, unreachable?: number, unreachable_sites?: string[],
- *   denied: Record<string, string>}} NodeInfo
+ *   login_is_creator?: boolean, denied: Record<string, string>}} NodeInfo
  */
 
 const MAX_AGE_MS = 3000; // The frame and the view share one request for each refresh.

@@ -6,6 +6,7 @@ import { nodeInfo } from "../lib/node_info.js";
 import { callApi, element, when } from "../lib/page.js";
 import { fetchSilence, save } from "./silence_api.js";
 import { incidentDraft } from "./silence_incident.js";
+import { suggestions } from "./silence_suggestions.js";
 import { alertList, describeEffect, edgeFormLinks, matchingAlerts } from "./silence_preview.js";
 import { edge } from "../tier.js";
 import { banner, button, field, heading, panel, sentence } from "../lib/ui.js";
@@ -71,7 +72,9 @@ function matcherEditor(lines, id, allowed, annotations) {
     let text = ["Enter at least one matcher, for example alertname=\"DiskFull\"."];
     let found, warning, tone = "neutral";
     try {
-      if (wanted.length) {
+      if (/^[^"]*=\s*"$/.test(wanted.at(-1) || "")) {
+        text = ["Select or enter a value for the label."];
+      } else if (wanted.length) {
         found = await matchingAlerts(wanted);
         ({ text, warning } = allowed ? await describeEffect(wanted, id, found, annotations) : { text: await edgeFormLinks(wanted), warning: "" });
         tone = found.alerts ? "info" : "neutral";
@@ -92,7 +95,7 @@ function matcherEditor(lines, id, allowed, annotations) {
     timer = setTimeout(update, DEBOUNCE_MS);
   });
   update();
-  return { fields: [field("Matchers (an alert must match all of them)", area), caution, effect], preview, read };
+  return { fields: [field("Matchers (an alert must match all of them)", area), suggestions(area), caution, effect], preview, read };
 }
 
 /**
@@ -150,17 +153,17 @@ export async function silenceForm(address, id, act) {
   const draft = await draftOf(address);
   const wanted = matcherEditor(old ? old.matchers.map(matchers.write) : draft.lines, edited ? id : "", !denied, draft.annotations);
   const period = periodEditor(draft.duration, edited), comment = input("comment", old?.comment || draft.comment);
-  const author = input("author", old?.createdBy || await defaultCreator(), { autocomplete: "username" });
+  const author = edge && !(await nodeInfo()).login_is_creator ? input("author", old?.createdBy || await defaultCreator(), { autocomplete: "username" }) : undefined;
   const submit = button(edited ? "Save" : "Create silence", () => {}, { denied, attributes: denied ? {} : { type: "submit", class: "first" } });
   const form = element("form", { class: "card silence-form" }, ...wanted.fields, period.end, field("Comment", comment),
-    element("div", { class: "grid" }, field("Creator", author, edge ? undefined : "A global node always records your login as the creator."), period.start),
+    element("div", { class: "grid" }, author ? field("Creator", author) : "", period.start),
     element("div", { class: "acts" }, submit, element("a", { class: "button", href: back }, "Cancel")));
   form.addEventListener("submit", event => {
     event.preventDefault();
     act(async () => {
       const times = period.read();
-      localStorage.setItem("author", author.value);
-      const response = await save({ id: edited ? id : "", matchers: wanted.read().map(matchers.parse), ...times, createdBy: author.value,
+      if (author) localStorage.setItem("author", author.value);
+      const response = await save({ id: edited ? id : "", matchers: wanted.read().map(matchers.parse), ...times, createdBy: author?.value || "",
         comment: comment.value, status: { state: "" } }, { annotations: draft.annotations });
       location.hash = `#/silences/${response.silenceID}`;
     });

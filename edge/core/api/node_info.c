@@ -33,6 +33,7 @@ void edge_node_info_request(struct edge *e, const struct engine_request *r, stru
         JSON_PUT(w, KV("site", edge_config(e)->federation->site),
                  kv_bool("standby", standby_is_on(edge_standby(e))));
     json_put_nonempty(w, "other_sites", other_sites_text(e, out_arena(out)));
+    json_put_flag(w, "login_is_creator", request_login_is_creator(r));
     json_key_object(w, "denied");
     put_denial(w, r, STR("POST"), STR("/api/v2/silences"), a);
     put_denial(w, r, STR("DELETE"), STR("/api/v2/silence/id"), a);

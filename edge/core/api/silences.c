@@ -16,6 +16,7 @@
 #include "edge/core/cluster/silence_nflog_sync.h"
 #include "edge/core/health/probe_silences.h"
 #include "edge/core/node/node.h"
+#include "edge/core/node/request_role.h"
 
 /* Estimates the write queue space for one change, which writes the silence and possibly the silence
  * that it replaces. */
@@ -254,9 +255,7 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
         api_reply_error(out, r, &error);
         return;
     }
-    /* Use the name that the proxy authenticated. Without a proxy, the client can claim any name, as
-     * in Alertmanager. */
-    if (r->who.by == LOGIN_PROXY || (r->local != NULL && r->local->access != NULL))
+    if (request_login_is_creator(r))
         s.created_by = r->who.user;
     problem = silence_is_too_complex(&s, SILENCE_REGEX_SIZE_MAX) ? MATCHERS_TOO_COMPLEX
                                                                  : api_silence_validate(&s, now);

@@ -17,3 +17,8 @@ struct str request_role_error(const struct engine_request *r, enum role role, st
                      "edge can grant it under \"access\" in the web configuration file",
                      STR_ARG(r->who.user), role_name(role));
 }
+
+bool request_login_is_creator(const struct engine_request *r)
+{
+    return r->who.by == LOGIN_PROXY || (r->local != NULL && r->local->access != NULL);
+}

@@ -173,7 +173,7 @@ class Behind(Cluster):
 def silence(phone: browser.Browser, url: str, matcher: str) -> None:
     phone.open(f"{url}?filter={quote(matcher)}&comment=new%20disk")
     phone.until("Matchers (an alert")
-    phone.type("#author", "eve")
+    assert "Creator" not in phone.text()
     phone.click("button.first")
 
 
