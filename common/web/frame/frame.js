@@ -11,10 +11,11 @@ const NAVIGATION = edge ? [
   ["alerts", "Alerts", "pulse", "a"], ["silences", "Silences", "muted", "s"], ["incidents", "Incidents", "bell", "i"],
   "Edge", ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
 ] : [
-  ["home", "Home", "home", "o"], ["incidents", "Incidents", "bell", "i"], ["alerts", "Alerts", "pulse", "a"], ["silences", "Silences", "muted", "s"],
+  ["home", "Home", "home", "o"], ["incidents", "Incidents", "bell", "i"], ["alerts", "Alerts", "pulse", "a"], ["sites", "Sites", "server", "d"],
+  ["silences", "Silences", "muted", "s"],
   "On call", ["schedules", "Schedules", "calendar", "c"], ["teams", "Teams", "people", "m"], ["people", "People", "contact", "w"],
   ["reports", "Reports", "chart", "p"], ["profile", "My profile", "user", "u"],
-  "System", ["sites", "Sites", "server", "d"], ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
+  "System", ["history", "History", "history", "h"], ["audit", "Audit log", "shield", "l"], ["status", "Status", "gauge", "t"],
 ];
 // Selects the main link of each list item.
 const LINES = "main a.name, main h2 > a, main .alert-links > a:first-of-type";

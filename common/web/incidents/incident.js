@@ -42,7 +42,7 @@ export { outcome } from "./incident_actions.js";
 
 /** Explanations for incidents about tocsin itself, which have no alert to describe them. */
 const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
-  TocsinSiteSilent: "This site is unreachable, so its alerts are not reaching the global tier. If standby is configured, its edges send pages themselves. Check the site's edges and network.",
+  TocsinSiteSilent: "Check the site's edges and network. The edges may page on standby.",
   TocsinNodeSilent: "This global node is unreachable. The other global nodes continue paging. Check the node and its network, and restart it if necessary.",
   TocsinNobodyOnCall: "No one is on call for this team during part of that day. Add an override or change the schedule.",
   TocsinContactUnreachable: "This phone replied STOP, so it receives no pages by text message. Ask its owner to reply START.",
@@ -70,6 +70,8 @@ export function fullTitle(i) {
 function summary(i) {
   if (i.created_by) return `Created by ${displayName(i.created_by)}${i.description ? `: ${i.description}` : "."}`;
   const name = i.title.split(" ")[0] || "";
+  // The alarm's summary names the site's newest warning.
+  if (!i.members.length && name === "TocsinSiteSilent") return `${i.alarm_summary || "This site is unreachable."}\n${SYSTEM_EXPLANATIONS[name]}`;
   if (!i.members.length && Object.hasOwn(SYSTEM_EXPLANATIONS, name)) return SYSTEM_EXPLANATIONS[name] || "";
   return i.first_alert ? summaryBelow(i.title, i.first_alert) || i.first_alert.description : i.alarm_summary ?? "";
 }
@@ -82,7 +84,7 @@ function summary(i) {
 function siteLinks(i) {
   const site = !i.members.length && i.title.startsWith("TocsinSiteSilent ") ? i.affected_sites[0] : undefined;
   if (!site) return [];
-  return [element("p", {}, element("a", { href: "#/sites" }, "Sites"), " · ",
+  return [element("p", {}, element("a", { href: `#/sites/${encodeURIComponent(site)}` }, `Site ${site}`), " · ",
     element("a", { href: `#/incidents?site=${encodeURIComponent(site)}` }, `Open incidents in ${site}`))];
 }
 

@@ -96,10 +96,11 @@ export function scopeMenus(scope, valueOf, choose, more = []) {
  * Lists the first alert names of a query. Returns undefined if no alert matches.
  * @param {Record<string, string>} query For the API.
  * @param {Record<string, string>} view The same conditions for the alerts view.
+ * @param {number} [names] The number of names to list.
  */
-export async function topAlerts(query, view) {
+export async function topAlerts(query, view, names = MAX_NAMED) {
   /** @type {import("../alerts/alerts.js").List} */
-  const found = await callApi(`api/tocsin/v1/alerts?${new URLSearchParams({ local: "true", groups: String(MAX_NAMED), alerts: "1", ...query })}`);
+  const found = await callApi(`api/tocsin/v1/alerts?${new URLSearchParams({ local: "true", groups: String(names), alerts: "1", ...query })}`);
   /** @type {(labels: Record<string, string>) => string} */
   const href = labels => `#/alerts?${new URLSearchParams({ ...view, filter: `{${[...matchers.split(view.filter || ""), ...matchers.of(labels)].join(", ")}}` })}`;
   const left = found.matching_groups - found.groups.length;

@@ -13,14 +13,15 @@ import { badge, button, dialog, emptyState, facts, field, heading, padded, panel
  *   url?: string, sharing?: string}} Edge
  * @typedef {{site: string, state: string, reachable?: boolean, duty_holder: string, unreachable_since?: string,
  *   last_standby_page_at?: string, streams: Edge[], alerts?: Record<string, number>, local?: import("./sharing.js").Sharing,
- *   roster?: {user: string, schedule?: string}[]}} Site
+ *   worst_alerts?: {alertname: string, severity: string}[], roster?: {user: string, schedule?: string}[]}} Site
  * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[],
  *   outages?: import("../incidents/open_outages.js").Outage[]}} SiteList
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Maintenance
  * @typedef {{list: SiteList, silences: Maintenance[], counts: import("../incidents/open_counts.js").OpenCounts}} Overview
  */
 
-const MAX_CARDS = 6, MAX_CARDS_ABOVE_TABLE = 3;
+const MAX_CARDS = 6, MAX_CARDS_ABOVE_TABLE = 3, MAX_NAMES_ON_CARD = 3;
+const UNSUPPRESSED = { silenced: "false", inhibited: "false", muted: "false" };
 
 /**
  * Returns the edges of a site. An edge that has started with a new database has several entries, of which the latest counts.
@@ -157,11 +158,26 @@ function confirmRetire(site, list) {
 function alertCounts({ site, alerts = {}, local }) {
   const links = Object.entries(alerts).filter(([, n]) => n).map(([name, n]) => {
     const severity = SEVERITIES.includes(name) ? [`severity=~"(?i)${name}"`] : name === "other" ? [`severity!~"(?i)${SEVERITIES.join("|")}"`] : [];
-    const states = name === "suppressed" ? "active=false" : "silenced=false&inhibited=false&muted=false";
+    const states = name === "suppressed" ? "active=false" : new URLSearchParams(UNSUPPRESSED);
     return element("a", { href: `#/alerts?${matchers.filter([`site="${site}"`, ...severity])}&${states}` },
       badge(`${n.toLocaleString("en-US")} ${name}`, severityTone(name)));
   });
   return links.length ? element("span", { class: "alert-counts" }, ...links) : local?.state === "current" ? "No alerts" : "No known alerts";
+}
+
+/** @param {Site} s */
+function worstAlerts({ site, worst_alerts: worst = [] }) {
+  return worst.map(({ alertname, severity }) =>
+    element("a", { class: `chip worst ${severityTone(severity)}`, href: `#/alerts?${matchers.filter(matchers.of({ site, alertname }))}`, title: severity },
+      alertname || "(no name)"));
+}
+
+/**
+ * @param {Site} s
+ * @param {string} [kind] Classes of the link.
+ */
+function alertsLink({ site }, kind = "") {
+  return element("a", { class: kind, href: `#/alerts?${matchers.filter(matchers.of({ site }))}`, "aria-label": `View alerts of ${site}` }, "View alerts");
 }
 
 /**
@@ -178,16 +194,18 @@ function silenceCounts({ site, local }, silences) {
 /**
  * @param {Site} s
  * @param {Overview} overview
+ * @param {boolean} brief
  */
-function siteFacts(s, { list, silences, counts }) {
+function siteFacts(s, { list, silences, counts }, brief) {
   const peers = s.local?.state === "no_data" ? otherNodes(list, `sites/${s.site}`) : [];
   /** @type {[string, ...(Node | string)[]][]} */
   const rows = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
   if (s.roster?.length) rows.push(["Roster", ...s.roster.map(r => element("div", {}, personLink(r.user), " ", element("small", {}, r.schedule || "")))]);
   rows.push(["Incidents", openCountLinks(counts, "site", s.site) || "None active"], ["Alerts", alertCounts(s)],
-    ["Silences", silenceCounts(s, silences) || "None known"],
-    ["Local alerts", ...sharingState(s), peers.length ? element("div", {}, "Another node may have them: ", ...peers) : ""],
-    ["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);
+    ["Silences", silenceCounts(s, silences) || "None known"]);
+  if (!brief || s.local?.state !== "current")
+    rows.push(["Local alerts", ...sharingState(s), peers.length ? element("div", {}, "Another node may have them: ", ...peers) : ""]);
+  if (!brief) rows.push(["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);
   return facts([...rows, ...silences.filter(m => m.state !== "expired" && m.matchers === `{site="${s.site}"}`).map(maintenance)]);
 }
 
@@ -198,14 +216,18 @@ function siteFacts(s, { list, silences, counts }) {
  */
 async function sitePanel(s, overview, alone) {
   const filter = `site="${s.site}"`, { list } = overview;
-  const alerts = alone || !isReachable(s) ? await topAlerts({ filter, newest_first: String(!isReachable(s)) }, { filter }).catch(() => undefined) : undefined;
+  // The card of a healthy site leaves paging duty, standby and the edges to the site's own view.
+  const brief = !alone && health(s) === 2 && s.state === "live" && !!s.duty_holder;
+  const view = { filter, ...(brief ? UNSUPPRESSED : {}) };
+  const alerts = await topAlerts({ ...view, newest_first: String(!isReachable(s)) }, view, alone ? undefined : MAX_NAMES_ON_CARD).catch(() => undefined);
   return panel(s.site, [
     ...outageList((list.outages || []).filter(o => o.sites.includes(s.site))),
-    padded(siteFacts(s, overview)),
+    padded(siteFacts(s, overview, brief)),
     ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts, newest first"), alerts] : []),
-    element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),
+    brief ? "" : element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),
     element("div", { class: "panel-foot spread" },
-      element("a", { class: isReachable(s) ? "" : "button first", href: `#/alerts?${matchers.filter([filter])}`, "aria-label": `View alerts of ${s.site}` }, "View alerts"),
+      alertsLink(s, isReachable(s) ? "" : "button first"),
+      brief ? element("a", { class: "soft", href: `#/sites/${s.site}`, "aria-label": `Details of ${s.site}` }, "Details") : "",
       s.state === "live" || isReachable(s) ? "" : button("Retire", () => confirmRetire(s.site, list),
         { denied: list.denied.retire, attributes: { id: `retire-${s.site}`, class: "retire", "aria-haspopup": "dialog", "aria-label": `Retire ${s.site}` } })),
   ], healthBadge(s));
@@ -219,10 +241,9 @@ function siteTable(all, { silences, counts }) {
   return table("Sites", [
     { name: "Site", kind: "bare", cell: s => [element("a", { class: "name", href: `#/sites/${s.site}` }, s.site), " ", health(s) < 2 || s.state !== "live" ? healthBadge(s) : ""] },
     { name: "Incidents", kind: "bare", cell: s => openCountLinks(counts, "site", s.site) },
-    { name: "Alerts", kind: "bare", cell: alertCounts },
+    { name: "Alerts", kind: "bare wide", cell: s => element("div", { class: "site-alerts" }, alertCounts(s), ...worstAlerts(s), alertsLink(s)) },
     { name: "Silences", cell: s => silenceCounts(s, silences) },
     { name: "Local alerts", kind: "bare", cell: sharingState },
-    { name: "Edges", kind: "optional", cell: s => edgesOf(s).flatMap((e, n) => [n ? ", " : "", edgeLink(e)]) },
   ], all, s => ({ "data-key": s.site }));
 }
 

@@ -1,4 +1,5 @@
 """The web views of the sites' local alerts and silences. SCREENSHOTS names a directory for pictures."""
+import json
 import os
 
 import pytest
@@ -16,6 +17,7 @@ window.fetch = async (url, options) => {
   if (!String(url).includes("v1/sites")) return response;
   const list = await response.json(), model = list.sites.find(s => s.reachable);
   for (let n = 4; n <= 60; n++) list.sites.push({ ...model, site: `dc${n}`, alerts: { warning: n % 7 },
+    worst_alerts: ["DiskSlow", "KubeDeploymentReplicasMismatch"].slice(0, n % 7).map(alertname => ({ alertname, severity: "warning" })),
     streams: [...model.streams, { ...model.streams[0], node: "e2", sharing: "off" }],
     local: { ...model.local, silences: n % 3, silences_off: false, state: n === 7 ? "off" : "current", age_ms: n === 7 ? -1 : 3000 } });
   return Response.json(list);
@@ -54,9 +56,10 @@ def show(c, screen, view, text, node="g1"):
 
 def check(screen, name):
     for width, height in ((360, 1400), (1280, 900)):
+        for theme in ("dark", "light") if "SCREENSHOTS" in os.environ else ():
+            screen.emulate(width, height, dark=theme == "dark")
+            screen.picture(f"{os.environ['SCREENSHOTS']}/{name}-{width}-{theme}.png")
         screen.emulate(width, height)
-        if "SCREENSHOTS" in os.environ:
-            screen.picture(f"{os.environ['SCREENSHOTS']}/{name}-{width}.png")
         assert web_checks.layout(screen, width) == []
     assert web_checks.accessibility(screen) == []
     assert screen.run("return document.getElementById('injected')") is None
@@ -74,6 +77,45 @@ def test_the_worst_site_comes_first_with_its_last_alerts(c, screen):
     check(screen, "sites")
     screen.click("[data-key='panel fra1'] .alert-counts a:has(.warning)")
     screen.until("3 alerts, 3 active. 3 local")
+
+
+def test_a_healthy_card_names_alerts_and_leaves_the_details_to_the_site(c, screen):
+    show(c, screen, "sites", "PostgreSQL does not respond")
+    assert values(screen, "nav a", "hash")[2:4] == ["#/alerts", "#/sites"]
+    assert values(screen, "[data-key='panel fra1'] .top-alerts a") == ["DatabaseDown", "FanSlow", "RAIDDegraded"]
+    assert values(screen, "[data-key='panel ams1'] .top-alerts a") == ["DiskSlow", MARKUP]
+    assert ["Paging duty" in text for text in values(screen, ".sites .panel")] == [True, False, False]
+    screen.click("[aria-label='Details of fra1']")
+    assert "Edge e1" in screen.until("Not on standby")
+
+
+def test_the_page_about_a_dark_site_and_its_incident_show_the_newest_warning(c, screen):
+    warning = "Newest warning: UPSOnBattery began "
+    wait_for("the page", PATIENCE_S, lambda: warning in json.dumps(c.receiver.rows))
+    incident = next(i["id"] for i in c.incidents("g1") if i["title"] == "TocsinSiteSilent lon1")
+    assert "before the last contact (UPS 2 has 12 minutes left)." in show(c, screen, f"incidents/{incident}", warning)
+    check(screen, "dark-site-incident")
+
+
+def suggested(screen, *expected):
+    wait_for(f"the suggestions {expected}", PATIENCE_S, lambda: values(screen, "#suggestions button") == list(expected))
+
+
+def test_the_silence_form_suggests_the_labels_of_shared_alerts(c, screen):
+    assert "Creator" not in show(c, screen, 'silences/new?filter={site="ams1"}', "Labels:")
+    assert "site" not in values(screen, "#suggestions button")
+    screen.type("#matchers", "\nalertn")
+    suggested(screen, "alertname")
+    screen.click("#suggestions button")
+    suggested(screen, MARKUP, "DiskSlow")
+    screen.until("Select or enter a value")
+    check(screen, "silence-form-values")
+    screen.click("#suggestions button:last-of-type")
+    suggested(screen, "instance", "severity", "team")
+    assert values(screen, "#matchers", "value") == ['site="ams1"\nalertname="DiskSlow"']
+    screen.click("#suggestions button")
+    suggested(screen, "db1:9100")
+    assert values(screen, "#matchers", "value") == ['site="ams1"\nalertname="DiskSlow"\ninstance="']
 
 
 def test_alerts_are_filtered_by_site_team_and_severity(c, screen):
@@ -138,7 +180,13 @@ def test_sixty_sites_are_a_table(c, screen):
     screen.run(SIXTY_SITES)
     show(c, screen, "sites", "1 of 60 sites unreachable")
     assert values(screen, "tbody .name")[:2] == ["lon1", "fra1"] and values(screen, ".sites h2") == ["lon1"]
+    assert values(screen, "[data-key=fra1] .worst") == ["DatabaseDown", "FanSlow", "RAIDDegraded"]
+    assert values(screen, "[data-key=ams1] .worst") == ["DiskSlow", MARKUP]
+    screen.emulate(960, 900)
+    assert web_checks.layout(screen, 960) == []
     check(screen, "sixty-sites")
+    screen.click("[data-key=fra1] .worst.warning")
+    screen.until("3 alerts, 2 active")
 
 
 def test_a_site_names_an_edge_that_does_not_share(c, screen):
@@ -156,3 +204,13 @@ def test_a_global_silence_is_not_also_shown_as_a_silence_of_the_site(c, screen):
     assert c.ask("g1", "/api/v2/silences", silence(alertname="DatabaseDown"))[0] == 200
     wait_for("the edge's copy", PATIENCE_S, lambda: any(a.get("suppressed") for a in c.shown("filter=alertname=DatabaseDown")), every=1)
     assert "silenced at its site" not in show(c, screen, 'alerts?filter={alertname="DatabaseDown"}', "Replacing a power strip")
+
+
+def test_an_edge_without_roles_suggests_labels_and_asks_for_the_creator(c, screen):
+    assert "Creator" in show(c, screen, "silences/new", "Labels:", "fra1/e1")
+    check(screen, "silence-form-edge")
+    screen.type("#matchers", 'team="web", instance=web')
+    suggested(screen, "web0", "web1", "web2")
+    screen.click("#suggestions button")
+    screen.until("This silence affects 1 alert: FanSlow.")
+    assert values(screen, "#matchers", "value") == ['team="web", instance="web0"']

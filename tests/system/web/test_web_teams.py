@@ -171,14 +171,15 @@ def test_home_for_an_account(world, screen):
 def test_only_an_admin_retires_an_unreachable_site(world, screen):
     show(world, screen, "sites", "1 of 3 sites unreachable", company.RESPONDER)
     assert texts(screen, ".sites .panel-head") == ["lon1 Unreachable", "fra1 Reachable", "ams1 Reachable"]
-    assert texts(screen, ".edges strong") == ["e1", "e2"] * 3
+    assert texts(screen, ".edges strong") == ["e1", "e2"]
     for site in ("lon1", "ams1", "fra1"):
         assert texts(screen, f"[data-key='panel {site}'] .open-counts a") == count_badges(world, f"site={site}")
-    assert f"Paging duty {world.cluster.duty_holder('fra1')} Standby Not on standby" in texts(screen, "[data-key='panel fra1'] .facts")[0]
     screen.click("#retire-lon1")
     screen.until("needs the admin role for team root")
     assert request(world.cluster.url("g1") + "/api/v1/sites/lon1", user=f"{company.RESPONDER}:{PASSWORD}", method="DELETE")[0] == 403
     screen.click("#dialog-close")
+    show(world, screen, "sites/fra1", "Site fra1")
+    assert f"Paging duty {world.cluster.duty_holder('fra1')} Standby Not on standby" in texts(screen, ".sites .facts")[0]
     show(world, screen, "sites", "Retire")
     wait_for("the admin's view", 60, lambda: not texts(screen, "#retire-lon1[aria-disabled]"))
     screen.click("#retire-lon1")

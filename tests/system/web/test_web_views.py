@@ -142,7 +142,7 @@ def test_views_report_failures_and_responders(night: Night) -> None:
         (("sites", "g1"), ["1 of 3 sites unreachable", "2 triggered"]),
         (("teams", "g1"), ["carol"]),
         (("teams/network", "g1"), ["role primary · schedule network · until ", "RackDown"]),
-        ((f"incidents/{night.world.incident('TocsinSiteSilent')}", "g1"), ["This site is unreachable", "Open incidents in lon1"]),
+        ((f"incidents/{night.world.incident('TocsinSiteSilent')}", "g1"), ["Site lon1 is unreachable", "Open incidents in lon1"]),
         (history_at(night.world, "site", site="lon1", cause="silent"), ["Site lon1 became unreachable"]),
         (history_at(night.world, "paged", user="carol", cause="step"), ["Paged carol via push (step 1)"]),
         (history_at(night.world, "acknowledged", user="felix"), ["Acknowledged by felix: Rolling back release"]),
