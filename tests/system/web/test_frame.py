@@ -75,7 +75,7 @@ def test_denied_controls_show_the_error_of_the_api(world, screen):
     assert status == 403 and screen.run(DENIED) == [["Extend 1h", error], ["Edit", error]]
 
     show(screen, f"{url}/#/silences/new", "Matchers (an alert", "felix")
-    assert screen.run("return document.getElementById('author').value") == "felix"
+    assert "Creator" not in screen.text()
 
     show(screen, f"{url}/#/silences", "For all teams", VIEWER)
     error = request(f"{url}/api/v2/silences", silence, user=f"{VIEWER}:{PASSWORD}")[1]["error"]
