@@ -1,6 +1,7 @@
 #include "edge/core/uplink/heartbeat.h"
 
 #include "common/core/model/capabilities.h"
+#include "common/core/model/reported_clock.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/batches.h"
 #include "edge/core/uplink/clock_samples.h"
@@ -196,7 +197,7 @@ static void measure_clock(const struct uplink *u, struct uplink_node *n, const s
     int64_t wall_ms = 0, corrected_ms = 0, one_way_ms = (now.mono_ms - sent->sent_ms) / 2;
 
     if (JSON_GET(o, NULL, INTO("wall_ms", &wall_ms), INTO("corrected_ms", &corrected_ms)) < 0 ||
-        wall_ms <= 0)
+        wall_ms == 0 || !reported_clock_is_valid(wall_ms, corrected_ms))
         return;
     n->clock_corrected_ms = corrected_ms;
     n->clock_ahead_ms = wall_ms + one_way_ms - (now.wall_ms - u->clock_corrected_ms);

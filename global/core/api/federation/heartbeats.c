@@ -1,6 +1,7 @@
 #include "global/core/api/federation/heartbeats.h"
 
 #include "common/core/api/response.h"
+#include "common/core/model/reported_clock.h"
 #include "global/core/api/federation/federation_internal.h"
 #include "global/core/api/federation/ingest.h"
 #include "global/core/api/federation/orphaned_alerts.h"
@@ -25,9 +26,6 @@
 
 /* An edge's contact with another global node is ignored if it is older than this. */
 #define HEARD_MAX_MS MS_PER_H
-
-/* A clock beyond the year 9999 is ignored, because sums of such times could overflow. */
-#define CLOCK_MS_MAX INT64_C(253402300799999)
 
 struct heartbeat {
     uint64_t epoch, high, firing;
@@ -109,8 +107,7 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("up_ms", &h->up_ms), INTO("clock_outvoted", &h->clock_outvoted)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
-    if (h->wall_ms < 0 || h->wall_ms > CLOCK_MS_MAX || h->corrected_ms < -CLOCK_MS_MAX ||
-        h->corrected_ms > CLOCK_MS_MAX)
+    if (!reported_clock_is_valid(h->wall_ms, h->corrected_ms))
         h->wall_ms = h->corrected_ms = 0;
     h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
     h->holder = identity_name_valid(h->holder) ? h->holder : STR_EMPTY;
