@@ -9,10 +9,14 @@
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/incidents/record/urgency.h"
 
+static int64_t arrived_wall_ms(const struct global *g, const struct report *report)
+{
+    return node_now(g).wall_ms - (node_now(g).mono_ms - report->firing.began_mono_ms);
+}
+
 int64_t report_began_wall_ms(const struct global *g, const struct report *report)
 {
-    int64_t arrived_ms = node_now(g).wall_ms - (node_now(g).mono_ms - report->firing.began_mono_ms);
-    int64_t starts_ms = report_start_wall_ms(report);
+    int64_t arrived_ms = arrived_wall_ms(g, report), starts_ms = report_start_wall_ms(report);
 
     return starts_ms < arrived_ms - OUTAGE_OLD_MS ? starts_ms : arrived_ms;
 }
@@ -67,7 +71,8 @@ static bool find_first_page(const struct global *g, const struct report *report,
         o->wall_ms = max_i64(o->wall_ms, report->suppression.ended_wall_ms);
     o->paged_wall_ms = is_known ? messages->v[n].sent_wall_ms : o->wall_ms;
     /* R13: an alert that was answered before its first page is no news when that page is sent. */
-    if (has_answer_between(report->incident, o->wall_ms, o->paged_wall_ms))
+    if (has_answer_between(report->incident, max_i64(o->wall_ms, arrived_wall_ms(g, report)),
+                           o->paged_wall_ms))
         o->paged_wall_ms = o->wall_ms;
     return true;
 }

@@ -246,6 +246,44 @@ static void new_hosts_in_old_incidents_raise_the_alarm_once(void **state UNUSED)
     world_clear(&w);
 }
 
+static void a_flapping_host_does_not_raise_an_answered_alarm_again(void **state UNUSED)
+{
+    struct world w;
+
+    start_fleet(&w, WITH_ALARM);
+    break_switch(&w);
+    (void)attach(&w, "Switch", "Database Shop Queue " ALARM, "");
+    resolve(&w, SWITCH);
+    resolve(&w, SHOP);
+    run(&w, 20);
+    assert_true(named(&w, ALARM)->facts.resolved);
+    fire(&w, SHOP, "Shop", "web");
+    run(&w, 120);
+    assert_int_equal(sent(&w, "//root/", PAGE), 1);
+    world_clear(&w);
+}
+
+static void standing_alerts_raise_no_alarm_when_they_first_arrive(void **state UNUSED)
+{
+    static const char *const teams[] = {"net", "db", "web"};
+    struct world w;
+
+    start(&w, WITH_ALARM);
+    for (size_t n = 0; n < ARRAY_SIZE(teams); n++) {
+        hosts[n + 1] = (struct test_alert){.name = teams[n],
+                                           .team = teams[n],
+                                           .fp = n + 1,
+                                           .episode = last_row + 1,
+                                           .starts_ms = w.now.wall_ms - (2 + (int64_t)n) * MS_PER_H,
+                                           .first_seen_ms = w.now.wall_ms};
+        send_host(&w, n + 1);
+    }
+    run(&w, 60);
+    assert_int_equal(sent(&w, "", PAGE), 3);
+    assert_int_equal(sent(&w, "//root/", PAGE), 0);
+    world_clear(&w);
+}
+
 static void alerts_count_from_the_end_of_their_silence(void **state UNUSED)
 {
     static const char *const teams[] = {"net", "db", "web"};
@@ -334,6 +372,37 @@ static void messages_name_the_responder_the_site_and_the_readers_incidents(void 
     world_clear(&w);
 }
 
+static void attaching_a_late_symptom_notifies_only_its_team(void **state UNUSED)
+{
+    struct world w;
+
+    start_attached_fleet(&w, "");
+    run(&w, 600);
+    fire(&w, LATE, "Backup", "db");
+    run(&w, 5);
+    assert_answer(&w, attach(&w, "Switch", "Backup", ""), 200, "\"attached\":1");
+    run(&w, 5);
+    assert_int_equal(sent(&w, "//db/", "Cause found"), 2);
+    assert_int_equal(sent(&w, "//web/", "Cause found"), 1);
+    world_clear(&w);
+}
+
+static void attaching_acknowledges_the_new_alert_of_an_old_cause(void **state UNUSED)
+{
+    struct world w;
+
+    start(&w, COMPANY);
+    fire(&w, OLD_SWITCH, "Switch", "net");
+    (void)act(&w, "Switch", "ack", "");
+    run(&w, TWO_HOURS_S);
+    fire(&w, SWITCH, "Switch", "net");
+    fire(&w, DATABASE, "Database", "db");
+    run(&w, 5);
+    (void)attach(&w, "Switch", "Database", "");
+    assert_db_pages(&w, 600, 0);
+    world_clear(&w);
+}
+
 static void a_silence_for_the_cause_warns_that_its_symptoms_will_page(void **state UNUSED)
 {
     struct world w;
@@ -374,10 +443,14 @@ int main(void)
         cmocka_unit_test(an_answer_that_covers_later_alerts_is_never_old),
         cmocka_unit_test(an_old_alert_in_the_cause_does_not_keep_the_attachment),
         cmocka_unit_test(new_hosts_in_old_incidents_raise_the_alarm_once),
+        cmocka_unit_test(a_flapping_host_does_not_raise_an_answered_alarm_again),
+        cmocka_unit_test(standing_alerts_raise_no_alarm_when_they_first_arrive),
         cmocka_unit_test(alerts_count_from_the_end_of_their_silence),
         cmocka_unit_test(only_incidents_whose_unanswered_alerts_are_all_related_are_preselected),
         cmocka_unit_test(a_late_symptom_names_the_outage_at_its_site_and_offers_its_cause),
         cmocka_unit_test(messages_name_the_responder_the_site_and_the_readers_incidents),
+        cmocka_unit_test(attaching_a_late_symptom_notifies_only_its_team),
+        cmocka_unit_test(attaching_acknowledges_the_new_alert_of_an_old_cause),
         cmocka_unit_test(a_silence_for_the_cause_warns_that_its_symptoms_will_page),
         cmocka_unit_test(a_cause_from_the_dialog_pages_no_one),
     };

@@ -181,7 +181,7 @@ static size_t root_pages_after_spreading(int fra1_interval_s, int ams1_interval_
         (void)act(&w, ALARM, "ack", "");
     for (size_t n = 0; n < ARRAY_SIZE(teams); n++) {
         SEND_ALERT(&w, ams_e1, UUID_B, .seq = n + 1, .fp = n + 1, .name = teams[n],
-                   .team = teams[n]);
+                   .team = teams[n], .starts_ms = w.now.wall_ms);
         run_both_sites(&w, ams1_interval_s);
     }
     run_both_sites(&w, 90);
