@@ -33,13 +33,15 @@ struct outage_start outage_start_of(const struct global *g, const struct inciden
 {
     int64_t newest_ms = LONG_AGO_MS, first_ms = attached_mono_ms;
     int64_t opened_ms = past_wall_to_mono(g, cause->opened_wall_ms);
+    /* For example, this node has rebuilt the cause from the edges' alerts after a data loss. */
+    bool is_rebuilt = opened_ms > attached_mono_ms ||
+                      (cause->begun_mono_ms > attached_mono_ms && cause->reopened_mono_ms == 0);
     bool had_old = false, has_newer = false;
     const struct report *report;
 
-    /* A cause opens after its attachment if it was rebuilt from the edges' alerts. */
     if (opened_ms >= attached_mono_ms - OUTAGE_OLD_MS && opened_ms <= attached_mono_ms)
         return (struct outage_start){.wall_ms = cause->opened_wall_ms};
-    if (opened_ms > attached_mono_ms) /* Its newest alert may have been lost. */
+    if (is_rebuilt) /* Its newest alert may have been lost. */
         newest_ms = attached_mono_ms;
     TAILQ_FOREACH (report, &cause->reports, incident_link) {
         if (was_firing_at(g, report, attached_mono_ms))
