@@ -11,6 +11,14 @@ endif()
 add_test(NAME sim_attachments COMMAND sim_attachments 1 ${seeds})
 set_tests_properties(sim_attachments PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 
+# These seeds need a failover, a wiped database or two causes at the right moment, which the first seeds do not have.
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    foreach(seed IN ITEMS 169 204 208 361 366 385 532 730 928 5000640)
+        add_test(NAME sim_attachments_${seed} COMMAND sim_attachments ${seed} ${seed} --faults)
+        set_tests_properties(sim_attachments_${seed} PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
+    endforeach()
+endif()
+
 # The release build links the simulator's patched objects, which contain the planted bugs.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_sources(sim_attachments PRIVATE "$<FILTER:$<TARGET_OBJECTS:sim>,INCLUDE,/planted/>")

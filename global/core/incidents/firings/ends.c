@@ -188,10 +188,13 @@ bool ends_apply_to_acks(struct incident *i)
         bool outlived = a->gaps < i->facts.shared.ends.gaps,
              lapsed = a->gaps < i->facts.shared.ends.notified;
 
-        if (a->revoked || (a->outlived == outlived && a->lapsed == lapsed))
+        if (a->revoked)
             continue;
-        /* I4: an answer for an episode that is still firing is newer than the gaps. */
+        /* I4: an answer for an episode that is still firing is newer than the gaps. A lost site can
+         * confirm that episode long after the gap. */
         if (outlived && has_firing_episode(i, &a->firings))
+            outlived = lapsed = false;
+        if (a->outlived == outlived && a->lapsed == lapsed)
             continue;
         facts_age_answer(&i->facts, a, outlived, lapsed);
         changed = true;
