@@ -197,8 +197,9 @@ def test_twenty_alerts_fit_on_a_laptop(world, show, node):
 
 def test_a_group_shows_shared_labels_once_and_stays_expanded(world, show):
     screen = show("alerts?filter=%7Bservice%3D%22blobstore%22%7D", OUTSIDER, "fra1/e1")
-    assert screen.until("4 alerts").count('team="storage"') == 1 and "Delete old snapshots" not in screen.text()
+    assert 'team="storage"' not in screen.until("4 alerts") and "Delete old snapshots" not in screen.text()
     screen.click(".expand")
+    assert screen.until("Delete old snapshots").count('team="storage"') == 1
     assert world.post_alerts("fra1", "e1", company.alerts("lis1")[:1]) == 200
     assert screen.until("blob1.lis1").count("Delete old snapshots") == 1
 
