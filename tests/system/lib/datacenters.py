@@ -60,7 +60,7 @@ class Datacenters(Cluster):
         return request(self.url("g1") + path, body, user=f"{user}:{PASSWORD}", method=method, timeout=60)
 
     def shown(self, query, node="g1"):
-        status, found = self.ask(node, f"/api/tocsin/v1/alerts?local=true&by=site&alerts=500&{query}")
+        status, found = self.ask(node, f"/api/tocsin/v1/alerts?local=true&by=site&groups=500&alerts=500&{query}")
         return [a for group in found["groups"] for a in group["shown"]] if status == 200 else []
 
     def site(self, name, node="g1"):
