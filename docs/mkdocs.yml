@@ -79,6 +79,7 @@ nav:
       - operate/prometheus-operator.md
       - operate/configuration.md
       - operate/forwarding.md
+      - operate/hubs.md
       - operate/central-sre.md
       - operate/route-tests.md
       - operate/templates.md

@@ -2099,6 +2099,7 @@ components:
             required: [site, fingerprint, state, labels]
             properties:
               site: *text
+              hub: {<<: *text, description: The hub that reports the alert. Absent if the alert's own site reports it.}
               node: *text
               fingerprint: *text
               state: {type: string, enum: [firing, resolved, stale], description: An alert is `stale` while its edge is unreachable.}

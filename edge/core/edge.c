@@ -223,6 +223,12 @@ static void check_orphan(struct orphaned_alert *a, struct now now, struct out *o
     a->resolved_mono_ms = sender_alerts_exchange_resolve(e, a->labels, a->ended_mono_ms, now, out);
 }
 
+static bool has_other_hub_sites(const struct edge_config *old, const struct edge_config *config)
+{
+    return old != NULL && old->federation != NULL && config->federation != NULL &&
+           old->federation->reports_for.hash != config->federation->reports_for.hash;
+}
+
 static void apply_config(struct edge *e, struct edge_config *config, struct now now,
                          struct out *out)
 {
@@ -243,6 +249,8 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
     edge_peers_config(e, out);
     if (old != NULL)
         edge_regroup(e, now, out);
+    if (e->started && has_other_hub_sites(old, config))
+        forward_follow_sites(e, now, out);
     edge_monitors_config(e, now, out);
     sender_alerts_config(e, out);
     uplink_set_orphan_check(edge_uplink(e), check_orphan, e);

@@ -17,7 +17,7 @@ static uint64_t incident_digest(const struct global *g)
         h = hash_mix(h, i->facts.resolved ? 1 : incident_acked(i) ? 2 : 3);
         h = hash_mix(h, i->facts.shared.at.phase * 1000000 + i->facts.shared.at.round * 1000 +
                             (unsigned)(i->facts.shared.at.step + 1));
-        sum += hash_mix(h, i->sites.n);
+        sum += hash_mix(h, i->sites.n + i->alert_sites.n);
     }
     return sum;
 }

@@ -1,6 +1,6 @@
-/* The global tier sets an alert's `site` label to the site that reports it. As in Prometheus, a
- * different value is kept as `exported_site`, with a further prefix for each name that is in use.
- */
+/* The global tier sets an alert's `site` label to the site that reports it, or to the site that a
+ * hub has named. As in Prometheus, a different value is kept as `exported_site`, with a further
+ * prefix for each name that is in use. */
 #pragma once
 
 #include "common/core/model/labels.h"

@@ -35,6 +35,9 @@ static const struct config_field fields[] = {
     KEY(wait_for_first, BOOL,
         "Whether to start monitoring only after the first heartbeat, so that no one is paged "
         "before the sender is set up. Until then, `tocsinctl status` shows a warning."),
+    KEY(per_site, BOOL,
+        "Whether to monitor each site of `reports_for` separately. An alarm then belongs to the "
+        "site whose heartbeat is missing. At most 4 monitors can have this setting."),
     ALERT_KEYS("the heartbeat is missing"),
 };
 const struct config_section monitor_section = {"heartbeat", KEYS(fields)};

@@ -15,6 +15,7 @@ struct monitor_rule {
     struct matchers matchers; /* selects the alerts that count as heartbeats (edge only) */
     int64_t every_ms;         /* 0 if the monitor has a cron schedule */
     bool wait_for_first;      /* the monitor is not missing before its first heartbeat */
+    bool per_site;            /* at a hub, the rule stands for one monitor for each listed site */
     /* These four fields are set only for a job with a cron schedule. */
     struct str cron;
     struct cron schedule;

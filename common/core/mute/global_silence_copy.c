@@ -27,80 +27,113 @@ bool silence_is_copy_id(struct str id)
     return id.n == 36 && id.p[14] == '8';
 }
 
-int silence_matchers_for_site(const struct matchers *set, struct str site, struct arena *a,
-                              struct matchers *ret, bool *ret_any, struct err *err)
-{
-    struct label here = {.name = STR_INIT(SITE_LABEL), .value = site};
-    struct matchers left = {0};
-    bool any = true, all_empty = true;
+/* ---- translation ---- */
 
-    for (size_t i = 0; i < set->n && any; i++) {
-        const struct matcher *from = &set->v[i];
-        struct matcher m;
+struct translation {
+    struct str site;
+    const struct hub_sites *hub;
+    struct arena *arena;
+    struct err *err;
+    int result;
+};
 
-        if (matcher_make(from->op, from->name, from->value, a, &m, err) < 0) {
-            matchers_clear(&left);
-            return -EINVAL;
-        }
-        if (str_eq_c(m.name, SITE_LABEL)) {
-            any = matcher_matches(&m, (struct labels){.v = &here, .n = 1});
-            matcher_clear(&m);
-            continue;
-        }
-        all_empty = all_empty && matcher_matches(&m, (struct labels){0});
-        matchers_add(&left, m, a);
-    }
-    if (any && all_empty) {
-        struct matcher named;
-
-        if (matcher_make(MATCH_RE, STR("alertname"), STR(".+"), a, &named, err) == 0)
-            matchers_add(&left, named, a);
-    }
-    if (!any)
-        matchers_clear(&left);
-    *ret = left;
-    *ret_any = any;
-    return 0;
-}
-
-static int add_matcher(struct matchers *to, enum matcher_op op, struct str name, struct str value,
-                       struct arena *a, struct err *err)
+static void add_matcher(struct translation *t, struct matchers *to, enum matcher_op op,
+                        struct str name, struct str value)
 {
     struct matcher m;
 
-    if (matcher_make(op, name, value, a, &m, err) < 0)
-        return -EINVAL;
-    matchers_add(to, m, a);
-    return 0;
+    if (t->result == 0 && matcher_make(op, name, value, t->arena, &m, t->err) == 0)
+        matchers_add(to, m, t->arena);
+    else
+        t->result = -EINVAL;
 }
 
-int silence_matchers_for_exported(struct matchers *here, struct str site, struct arena *a,
-                                  struct matchers *ret_second, struct err *err)
+static bool accepts_site(const struct matchers *on_site, struct str site)
 {
-    struct str own_site = arena_fmt(a, "|" STR_FMT, STR_ARG(site));
-    bool uses_label = false, accepts_absence = false;
-    int rc = 0;
+    const struct label l = {STR_INIT(SITE_LABEL), site};
 
-    VEC_EACH (here, const struct matcher, m) {
+    return matchers_match(on_site, (struct labels){&l, 1});
+}
+
+/* Selects the hub's sites that `on_site` accepts. Every unlisted value belongs to the hub, so the
+ * other sites are excluded instead if the hub is accepted. Returns false if no site is. */
+static bool select_sites(struct translation *t, const struct matchers *on_site, struct matchers *to)
+{
+    bool has_hub = accepts_site(on_site, t->site);
+    struct buf names CLEARED = BUF_EMPTY;
+    size_t n = 0;
+
+    /* A site's name has no characters that are special in a regex. */
+    for (size_t i = 0; i < t->hub->sites_n; i++) {
+        if (accepts_site(on_site, t->hub->sites[i]) != has_hub)
+            buf_add_fmt(&names, "%s" STR_FMT, n++ > 0 ? "|" : "", STR_ARG(t->hub->sites[i]));
+    }
+    if (n == 1)
+        add_matcher(t, to, has_hub ? MATCH_NE : MATCH_EQ, t->hub->label,
+                    arena_str(t->arena, buf_str(&names)));
+    else if (n > 1)
+        add_matcher(t, to, has_hub ? MATCH_NRE : MATCH_RE, t->hub->label,
+                    arena_str(t->arena, buf_str(&names)));
+    return has_hub || n > 0;
+}
+
+static void translate_site(struct translation *t, const struct matchers *set, struct matchers *to)
+{
+    struct matchers on_site = {0};
+
+    VEC_EACH (set, const struct matcher, m)
+        add_matcher(t, str_eq_c(m->name, SITE_LABEL) ? &on_site : to, m->op, m->name, m->value);
+    if (!select_sites(t, &on_site, to)) {
+        matchers_clear(to);
+        *to = (struct matchers){0};
+    } else if (matchers_match(to, (struct labels){0})) {
+        add_matcher(t, to, MATCH_RE, STR("alertname"), STR(".+"));
+    }
+    matchers_clear(&on_site);
+}
+
+/* Returns a regex for the values of an alert's own `site` label that may not be exported. */
+static struct str own_sites(const struct translation *t)
+{
+    struct buf b = BUF_EMPTY;
+
+    buf_add_fmt(&b, "|" STR_FMT, STR_ARG(t->site));
+    for (size_t i = 0; i < t->hub->sites_n; i++)
+        buf_add_fmt(&b, "|" STR_FMT, STR_ARG(t->hub->sites[i]));
+    return buf_take(&b, t->arena);
+}
+
+static void translate_exported(struct translation *t, struct silence_copy_sets *sets)
+{
+    /* Matchers cannot compare an alert's `site` label with the hub's other label. */
+    bool is_exact = t->hub->sites_n == 0 || str_eq_c(t->hub->label, SITE_LABEL);
+    bool uses_label = false, accepts_absence = false;
+
+    VEC_EACH (&sets->first, const struct matcher, m) {
         uses_label |= str_eq_c(m->name, EXPORTED_SITE_LABEL);
         accepts_absence |=
             label_is_exported_site(m->name) && matcher_matches(m, (struct labels){0});
     }
     if (!uses_label && !accepts_absence)
-        return 0;
-    for (size_t i = 0; i < here->n && rc == 0; i++) {
-        const struct matcher *m = &here->v[i];
-
-        rc = add_matcher(ret_second, m->op,
-                         str_eq_c(m->name, EXPORTED_SITE_LABEL) ? STR(SITE_LABEL) : m->name,
-                         m->value, a, err);
-    }
-    if (rc == 0)
-        rc = add_matcher(ret_second, MATCH_NRE, STR(SITE_LABEL), own_site, a, err);
-    if (rc == 0)
-        rc = add_matcher(ret_second, MATCH_EQ, STR(EXPORTED_SITE_LABEL), STR_EMPTY, a, err);
+        return;
+    VEC_EACH (&sets->first, const struct matcher, m)
+        add_matcher(t, &sets->second, m->op,
+                    str_eq_c(m->name, EXPORTED_SITE_LABEL) ? STR(SITE_LABEL) : m->name, m->value);
+    add_matcher(t, &sets->second, MATCH_NRE, STR(SITE_LABEL), own_sites(t));
+    add_matcher(t, &sets->second, MATCH_EQ, STR(EXPORTED_SITE_LABEL), STR_EMPTY);
     /* At the edge, the label is also absent from the alerts that will get it. */
-    if (rc == 0 && accepts_absence)
-        rc = add_matcher(here, MATCH_RE, STR(SITE_LABEL), own_site, a, err);
-    return rc;
+    if (accepts_absence)
+        add_matcher(t, &sets->first, MATCH_RE, STR(SITE_LABEL),
+                    is_exact ? own_sites(t) : STR_EMPTY);
+}
+
+int silence_copy_translate(const struct matchers *set, struct str site, const struct hub_sites *hub,
+                           struct arena *a, struct silence_copy_sets *ret, struct err *err)
+{
+    struct translation t = {.site = site, .hub = hub, .arena = a, .err = err};
+
+    *ret = (struct silence_copy_sets){.first.n = 0};
+    translate_site(&t, set, &ret->first);
+    translate_exported(&t, ret);
+    return t.result;
 }

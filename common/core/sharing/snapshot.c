@@ -63,6 +63,7 @@ void snapshot_record_add(struct buf *b, const struct snapshot_record *r)
     if (r->state != SNAPSHOT_ACTIVE)
         JSON_PUT(&w, KV("state", states[r->state]));
     labels_put_json(&w, "labels", r->labels);
+    json_put_nonempty(&w, "for_site", r->for_site);
     if (r->omitted > 0)
         json_put_u64(&w, "omitted", r->omitted);
     else
@@ -115,12 +116,13 @@ static int read_record(const struct json_view *o, struct arena *a, struct snapsh
 
     if (!str_to_hex_u64(json_view_text(o, "key"), &r->key))
         return err_set(err, -EINVAL, "each record must be an object with a key");
-    r->text = r->id = r->matchers = r->created_by = STR_EMPTY;
+    r->text = r->id = r->matchers = r->created_by = r->for_site = STR_EMPTY;
     if (JSON_GET(o, err, INTO("kind", &kind), INTO("state", &state), INTO_OBJECT("labels", &labels),
                  INTO("omitted", &r->omitted), INTO("starts_ms", &r->starts_wall_ms),
                  INTO("text", &r->text), INTO("ends_ms", &r->ends_wall_ms), INTO("id", &r->id),
                  INTO("matchers", &r->matchers), INTO("created_by", &r->created_by),
-                 INTO_HEX("link_set", &r->link_set), INTO_OBJECT("links", &links)) < 0)
+                 INTO_HEX("link_set", &r->link_set), INTO_OBJECT("links", &links),
+                 INTO("for_site", &r->for_site)) < 0)
         return -EINVAL;
     if (labels == NULL || labels->n > SNAPSHOT_LABELS_MAX ||
         !labels_read_view(labels, a, &r->labels))

@@ -45,6 +45,7 @@ struct snapshot_record {
     enum snapshot_state state;
     unsigned omitted;
     struct labels labels; /* For a silence, the result of snapshot_fixed_labels. */
+    struct str for_site;  /* The site that a hub has named for the alert, or "". */
     int64_t starts_wall_ms;
     struct str text; /* An alert's summary or a silence's comment. */
     struct str id;   /* A silence's ID, or that of a silence that suppresses the alert. */

@@ -3,6 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stale_state.h"
+#include "edge/core/alerts/alert_sites.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward_waits.h"
 #include "edge/core/alerts/global_silences.h"
@@ -81,6 +82,7 @@ static uint64_t append(struct edge *e, const struct alert *a, const char *reason
                              .suppressed = suppressed,
                              .labels = words.labels,
                              .annotations = words.annotations,
+                             .for_site = edge_alert_other_site(e, a),
                              .generator_url = words.generator_url,
                              .starts_wall_ms = paging_starts_wall_ms(e, a),
                              .ends_wall_ms = ended_wall_ms(e, a, now),
@@ -293,6 +295,26 @@ static void forward_missing(struct edge *e, struct now now, struct out *out)
     }
 }
 
+/* Forwards the alerts again whose site has changed with reports_for. */
+static void forward_moved(struct edge *e, struct now now, struct out *out)
+{
+    struct spool_row row;
+
+    for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
+         a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
+        if (a->forwarded && alert_fires_for_paging(a) &&
+            spool_newest(uplink_spool(edge_uplink(e)), a->fp, &row) &&
+            !str_eq(spool_row_for_site(&row), edge_alert_other_site(e, a)))
+            forward_text_changed(e, a, now, out);
+    }
+}
+
+void forward_follow_sites(struct edge *e, struct now now, struct out *out)
+{
+    forward_moved(e, now, out);
+    org_silences_start(e, now, out);
+}
+
 static void resume_waits(struct edge *e, struct now now)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
@@ -317,7 +339,7 @@ void forward_start(struct edge *e, const struct engine_start *start, struct now 
     if (edge_config(e)->federation->forward_receivers.n > 0)
         resume_waits(e, now);
     forward_missing(e, now, out);
-    org_silences_start(e, now, out);
+    forward_follow_sites(e, now, out);
 }
 
 /* ---- calls passed on to the uplink ---- */

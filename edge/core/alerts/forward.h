@@ -15,6 +15,8 @@ struct out;
  * restored. */
 void forward_config(struct edge *e, struct now now, struct out *out);
 
+/* Applies reports_for to the forwarded alerts and to the copies of the global silences. */
+void forward_follow_sites(struct edge *e, struct now now, struct out *out);
 void forward_start(struct edge *e, const struct engine_start *start, struct now now,
                    struct out *out);
 

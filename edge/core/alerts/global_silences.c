@@ -38,6 +38,53 @@ static void merge_local(struct edge *e, const struct silence *s, struct now now,
     }
 }
 
+/* ---- the origin of a hub's copy ---- */
+
+/* A hub translates the same version of a global silence again when its sites change, so the time of
+ * its copy cannot be that version. This annotation has the version and the hash of the sites. */
+#define ORIGIN_ANNOTATION "translated_from"
+
+static struct str origin_of(const struct silence *copy)
+{
+    return copy != NULL ? labels_get(copy->annotations, STR(ORIGIN_ANNOTATION)) : STR_EMPTY;
+}
+
+static int64_t version_of(const struct silence *copy)
+{
+    struct str origin = origin_of(copy);
+    int64_t version;
+
+    return str_to_i64(str_sub(origin, 0, str_find_char(origin, '/')), &version)
+               ? version
+               : copy->updated_wall_us;
+}
+
+/* Merges `copy`, which is made from `whole`. A hub's copy also replaces an untranslated copy of the
+ * same version, which an older edge may have gossiped. */
+static void merge_version(struct edge *e, const struct silence *whole, struct silence *copy,
+                          struct now now, struct out *out)
+{
+    const struct hub_sites *hub = &edge_config(e)->federation->reports_for;
+    const struct silence *old = silence_set_find_stored(edge_silence_set(e), copy->id);
+
+    copy->updated_wall_us = whole->updated_wall_us;
+    copy->expires_wall_ms = WALL_ABSENT;
+    if (hub->sites_n > 0 || origin_of(old).n > 0) {
+        struct arena *a = out_arena(out);
+        struct str origin = arena_fmt(a, "%ld/%016lx", whole->updated_wall_us, hub->hash);
+        int64_t latest_us = max_i64(whole->updated_wall_us, old != NULL ? old->updated_wall_us : 0);
+
+        if (old != NULL &&
+            (version_of(old) > whole->updated_wall_us || str_eq(origin_of(old), origin)))
+            return;
+        copy->annotations = labels_with(a, whole->annotations, STR(ORIGIN_ANNOTATION), origin);
+        copy->updated_wall_us = min_i64(latest_us, INT64_MAX - 1) + 1;
+    }
+    merge_local(e, copy, now, out);
+}
+
+/* ---- copies ---- */
+
 /* Expires the local silence `id`, because the global silence `whole` has expired or does not
  * include it anymore. This modifies the local copy, because `whole` may have expired too long ago
  * to be merged. */
@@ -53,9 +100,7 @@ static void expire_local(struct edge *e, const struct silence *whole, struct str
     s.id = id; /* old->id is freed when the old version is replaced */
     s.starts_wall_ms = min_i64(s.starts_wall_ms, now.wall_ms);
     s.ends_wall_ms = now.wall_ms;
-    s.updated_wall_us = whole->updated_wall_us;
-    s.expires_wall_ms = WALL_ABSENT;
-    merge_local(e, &s, now, out);
+    merge_version(e, whole, &s, now, out);
 }
 
 static void expire_copies(struct edge *e, const struct silence *whole, struct str id,
@@ -68,44 +113,44 @@ static void expire_copies(struct edge *e, const struct silence *whole, struct st
     expire_local(e, whole, str_from(second_id), now, out);
 }
 
-static void merge_copy(struct edge *e, const struct silence *whole, const char *id,
+/* An empty set withdraws only a hub's copy, because another one may come from another site. */
+static void merge_copy(struct edge *e, const struct silence *whole, struct str id,
                        struct matchers *set, struct now now, struct out *out)
 {
     struct silence s = *whole;
 
-    s.id = str_from(id);
+    s.id = id;
     s.sets = set;
     s.sets_n = 1;
-    s.expires_wall_ms = WALL_ABSENT;
-    merge_local(e, &s, now, out);
+    s.annotations = labels_with(out_arena(out), s.annotations, STR(ORIGIN_ANNOTATION), STR_EMPTY);
+    if (set->n > 0)
+        merge_version(e, whole, &s, now, out);
+    else if (origin_of(silence_set_find(edge_silence_set(e), id)).n > 0)
+        expire_local(e, whole, id, now, out);
 }
 
 /* Creates, updates or expires the local silences for one matcher set of the global silence `whole`.
- * Matchers on the site label are evaluated for this site. */
+ */
 static void apply_matcher_set(struct edge *e, const struct silence *whole,
                               const struct matchers *set, struct now now, struct out *out)
 {
-    struct str site = edge_config(e)->federation->site;
-    struct matchers here, second = {0};
+    const struct federation_config *f = edge_config(e)->federation;
+    struct silence_copy_sets sets;
     char id[37], second_id[37];
     struct err err;
-    bool any;
 
     silence_copy_id(whole->id, set, id);
     if (silence_state(whole, now) == SILENCE_EXPIRED) {
         expire_copies(e, whole, str_from(id), now, out);
         return;
     }
-    if (silence_matchers_for_site(set, site, out_arena(out), &here, &any, &err) < 0)
-        return;
-    if (any && silence_matchers_for_exported(&here, site, out_arena(out), &second, &err) == 0) {
+    if (silence_copy_translate(set, f->site, &f->reports_for, out_arena(out), &sets, &err) == 0) {
         silence_exported_copy_id(str_from(id), second_id);
-        merge_copy(e, whole, id, &here, now, out);
-        if (second.n > 0)
-            merge_copy(e, whole, second_id, &second, now, out);
+        merge_copy(e, whole, str_from(id), &sets.first, now, out);
+        merge_copy(e, whole, str_from(second_id), &sets.second, now, out);
     }
-    matchers_clear(&here);
-    matchers_clear(&second);
+    matchers_clear(&sets.first);
+    matchers_clear(&sets.second);
 }
 
 static int apply_silence(struct edge *e, struct str body, struct now now, struct out *out,

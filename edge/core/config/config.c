@@ -2,6 +2,7 @@
 
 #include "common/base/hash.h"
 #include "edge/core/config/federation_load.h"
+#include "edge/core/config/reports_for_load.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -99,6 +100,7 @@ int edge_config_add_watch(struct edge_config *c, struct str text, enum matcher_m
 
     if (config_report_parse(report, text, true, tree, &root) == 0)
         config_load(&l, root, &watch_section, &c->watch);
+    reports_for_check_monitors(&l, &(struct hub_sites){0}, &c->watch.heartbeats);
     arena_free(tree);
     config_report_sort(report);
     c->hash = hash_mix(c->hash, xxh64(text.p, text.n, 2));

@@ -5,6 +5,7 @@
 
 #include "common/core/config/am_config.h"
 #include "common/core/config/config_hashes.h"
+#include "common/core/model/hub_sites.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "common/core/monitoring/snitch.h"
 #include "common/core/schema/node_list_load.h"
@@ -72,6 +73,7 @@ struct watch_config {
 struct federation_config {
     int64_t version; /* always 1 */
     struct str site;
+    struct hub_sites reports_for;
     /* Base URL for links in standby pages, without a trailing slash. If empty, each edge uses its
      * own external URL. */
     struct str web_url;

@@ -10,6 +10,7 @@
 #include "common/core/roster/needed_contacts.h"
 #include "common/core/roster/roster.h"
 #include "common/core/schema/matchers_load.h"
+#include "edge/core/config/reports_for_load.h"
 
 #include <errno.h>
 
@@ -764,6 +765,10 @@ static const struct config_field fields[] = {
         "Name of this site. It must match the site in the edge's certificate. Use 1 to 63 "
         "lowercase letters, digits or hyphens.",
         .required = true),
+    KEY(reports_for, SECTION,
+        "Other sites whose alerts this site's edges receive, which makes this site a "
+        "[hub](../operate/hubs.md). `hubs` in `global.yml` must permit them.",
+        .section = &reports_for_section),
     KEY(web_url, URL,
         "Base URL for links in standby pages. It should lead to the web interface of any available "
         "edge at this site, for example through a load balancer. Defaults to the "
@@ -873,6 +878,8 @@ static void load(bool is_tolerant, struct config_loader *l, const struct yaml_no
         prune_standby(&ret->standby);
     check_file(l, root, ret);
     check_user_fields(l, root);
+    if (l->errors->n == before)
+        reports_for_check_monitors(l, &ret->reports_for, &ret->watch.heartbeats);
     ret->peers.line = line_of(root, "peers");
     ret->has_forward_matchers = ret->forward.n > 0;
     check_honor_group_wait(l, yaml_find(root, "forward"), ret);

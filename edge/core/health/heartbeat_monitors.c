@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_output.h"
 #include "common/base/text/time_text.h"
+#include "common/base/vec.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
@@ -9,6 +10,7 @@
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/health/alarms.h"
+#include "edge/core/health/site_monitors.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 
@@ -18,6 +20,8 @@
 
 struct edge_monitors {
     struct monitors all;
+    struct monitor_rules rules; /* See site_monitors_expand. */
+    struct arena *arena;        /* For `rules`. */
 };
 
 struct edge_monitors *edge_monitors_new(void)
@@ -30,6 +34,7 @@ void edge_monitors_free(struct edge_monitors *monitors)
     if (monitors == NULL)
         return;
     monitors_clear(&monitors->all);
+    arena_free(monitors->arena);
     free(monitors);
 }
 
@@ -46,33 +51,47 @@ static struct labels labels_of(const struct edge *e, const struct monitor_rule *
     size_t n = 0;
 
     v[n++] = (struct label){STR("alertname"), STR(MONITOR_ALERTNAME)};
-    v[n++] = (struct label){STR("name"), r->name};
+    v[n++] = (struct label){STR("name"), site_monitor_base_name(r)};
     v[n++] = (struct label){STR("severity"), r->severity};
-    v[n++] = (struct label){STR("site"), site_of(e)};
+    v[n++] = (struct label){STR("site"), r->per_site ? site_monitor_site(r) : site_of(e)};
     LABELS_EACH (&r->labels, it)
         v[n++] = *it;
-    return (struct labels){.v = v, .n = labels_sort(v, n)};
+    const struct labels l = {.v = v, .n = labels_sort(v, n)};
+
+    return r->per_site ? labels_with(a, l, edge_config(e)->federation->reports_for.label,
+                                     site_monitor_site(r))
+                       : l;
 }
 
 static struct str summary(const struct monitor_rule *r, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
-    buf_add_fmt(&b, "Heartbeat " STR_FMT " is missing: no alert matching ", STR_ARG(r->name));
+    buf_add_fmt(&b, "Heartbeat " STR_FMT " is missing", STR_ARG(site_monitor_base_name(r)));
+    if (r->per_site)
+        buf_add_fmt(&b, " from site " STR_FMT, STR_ARG(site_monitor_site(r)));
+    buf_add_str(&b, STR(": no alert matching "));
     matchers_add_text(&b, &r->matchers);
     buf_add_str(&b, STR(" has been received for "));
     duration_add(&b, r->every_ms);
-    buf_add_str(&b, STR(". Check that the sender is running and can reach this site's edges."));
+    buf_add_str(&b, r->per_site ? STR(". The site may be down, even if its alerts have resolved.")
+                                : STR(". Check that the sender is running and can reach this "
+                                      "site's edges."));
     return buf_take(&b, a);
 }
 
 /* Returns whether a configured monitor would raise an alert with exactly these labels. */
 static bool is_expected(const struct edge *e, struct labels labels, struct arena *a)
 {
+    const struct monitor_rules *rules = &edge_modules(e)->monitors->rules;
     bool found = false;
 
-    for (size_t i = 0; i < edge_config(e)->watch.heartbeats.n && !found; i++)
-        found = labels_eq(labels, labels_of(e, &edge_config(e)->watch.heartbeats.v[i], a));
+    for (size_t i = 0; i < rules->n && !found; i++) {
+        const struct monitor_rule *r = &rules->v[i];
+
+        if (!r->per_site || str_eq(labels_get(labels, STR("site")), site_monitor_site(r)))
+            found = labels_eq(labels, labels_of(e, r, a));
+    }
     return found;
 }
 
@@ -126,6 +145,18 @@ static void note_expiry(struct edge *e, struct monitor *m)
         monitors_set_expired(&edge_modules(e)->monitors->all, m, true);
 }
 
+/* Returns the monitor of the configured rule for which the alert is a heartbeat, or NULL. */
+static struct monitor *monitor_for(const struct edge *e, const struct monitor_rule *r,
+                                   struct labels labels)
+{
+    char name[MONITOR_NAME_MAX + 1];
+
+    if (!matchers_match(&r->matchers, labels) ||
+        !site_monitor_name(edge_config(e), r, labels, name))
+        return NULL;
+    return monitors_find(&edge_modules(e)->monitors->all, str_from(name));
+}
+
 /* A monitor's row does not name its alert, so a restart has to find the alert again. */
 static void find_last_alerts(struct edge *e)
 {
@@ -136,13 +167,11 @@ static void find_last_alerts(struct edge *e)
     for (size_t place = 0; all->n > 0 && alerts_next(edge_alerts(e), &place, &a, 1) > 0;) {
         struct labels labels = alert_labels(a, scratch);
 
-        for (struct monitor *m = all->v; m < all->v + all->n; m++) {
-            const struct alert *last;
+        VEC_EACH (&edge_config(e)->watch.heartbeats, const struct monitor_rule, r) {
+            struct monitor *m = monitor_for(e, r, labels);
+            const struct alert *last = m != NULL ? alerts_find(edge_alerts(e), m->last_fp) : NULL;
 
-            if (m->rule == NULL || !matchers_match(&m->rule->matchers, labels))
-                continue;
-            last = alerts_find(edge_alerts(e), m->last_fp);
-            if (last == NULL || !last->firing)
+            if (m != NULL && (last == NULL || !last->firing))
                 m->last_fp = a->fp;
         }
         arena_reset(scratch);
@@ -153,7 +182,12 @@ static void find_last_alerts(struct edge *e)
 
 void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 {
-    monitors_config(&edge_modules(e)->monitors->all, &edge_config(e)->watch.heartbeats, now);
+    struct edge_monitors *monitors = edge_modules(e)->monitors;
+    struct arena *old CLEARED_ARENA = monitors->arena;
+
+    monitors->arena = arena_new(0);
+    monitors->rules = site_monitors_expand(edge_config(e), monitors->arena);
+    monitors_config(&monitors->all, &monitors->rules, now);
     if (edge_is_started(e))
         sync_with_alerts(e, now, out);
 }
@@ -181,10 +215,10 @@ bool edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
     struct edge_monitors *monitors = edge_modules(e)->monitors;
     bool matched = false;
 
-    for (size_t i = 0; i < monitors->all.n; i++) {
-        struct monitor *m = &monitors->all.v[i];
+    VEC_EACH (&edge_config(e)->watch.heartbeats, const struct monitor_rule, r) {
+        struct monitor *m = monitor_for(e, r, labels);
 
-        if (m->rule != NULL && matchers_match(&m->rule->matchers, labels)) {
+        if (m != NULL) {
             monitors_record_heartbeat(&monitors->all, m, now);
             m->last_fp = labels_fingerprint(labels);
             monitors_set_expired(&monitors->all, m, false);
@@ -306,6 +340,7 @@ void edge_monitors_findings(const struct edge *e, struct findings *f)
 {
     const struct monitors *all = &edge_modules(e)->monitors->all;
 
+    site_monitors_findings(edge_config(e), f);
     monitors_findings(all, arena_fmt(f->arena, "at site " STR_FMT, STR_ARG(site_of(e))).p, f);
     for (size_t i = 0; i < all->n; i++) {
         const struct monitor *m = &all->v[i];

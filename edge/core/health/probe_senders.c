@@ -1,5 +1,6 @@
 #include "edge/core/health/probe_senders.h"
 
+#include "common/base/utf8.h"
 #include "common/core/alerts/alert_table.h"
 #include "common/core/model/site_label.h"
 #include "common/core/monitoring/findings.h"
@@ -9,6 +10,7 @@
 
 #define SCANNED_MAX 10000
 #define COPIES_MAX 200
+#define VALUE_SHOWN_MAX 70
 #define SAMPLE_SCANNED_MAX 200
 
 /* Alerts with a replica label, and their fingerprints without it. */
@@ -98,6 +100,30 @@ static void check_own_site_label(const struct alert *a, struct str site, struct 
                      STR_ARG(site), STR_ARG(site));
 }
 
+static void check_unlisted_site(const struct federation_config *c, const struct alert *a,
+                                struct findings *f)
+{
+    struct str value = alert_label(a, c->reports_for.label);
+
+    if (value.n > 0 && !str_eq(value, c->site) && hub_sites_find(&c->reports_for, value) == NULL)
+        findings_add(f, CHECK_CONFIGURATION, CHECK_WARNING,
+                     "Add the site to reports_for and to hubs, or correct the label at its sender.",
+                     "Hub " STR_FMT " receives alerts with " STR_FMT "=\"" STR_FMT
+                     "\", which reports_for does not list, so they page as the hub's own.",
+                     STR_ARG(c->site), STR_ARG(c->reports_for.label),
+                     STR_ARG(str_sub(value, 0, utf8_truncated_length(value, VALUE_SHOWN_MAX))));
+}
+
+static void check_site_label(const struct edge *e, const struct alert *a, struct findings *f)
+{
+    const struct federation_config *c = edge_config(e)->federation;
+
+    if (c->reports_for.sites_n > 0)
+        check_unlisted_site(c, a, f);
+    else if (f->counts[CHECK_SENDERS][CHECK_OK] == 0)
+        check_own_site_label(a, c->site, f);
+}
+
 static void check_confused_replicas(const struct edge *e, struct str site, struct now now,
                                     struct findings *f)
 {
@@ -168,8 +194,7 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
         if (!a->firing)
             continue;
         check_replica_label(&copies, e, a, now, f);
-        if (f->counts[CHECK_SENDERS][CHECK_OK] == 0)
-            check_own_site_label(a, site, f);
+        check_site_label(e, a, f);
         if (!is_repeated_here(a))
             continue;
         check_vmalert(a, site, f);

@@ -8,6 +8,7 @@
 #include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/inhibit.h"
 #include "common/core/sharing/snapshot.h"
+#include "edge/core/alerts/alert_sites.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 #include "edge/core/sharing/links.h"
@@ -63,7 +64,7 @@ static uint64_t alert_hash(const struct snapshot_record *r)
 {
     return hash_mix(
         hash_mix((uint64_t)r->starts_wall_ms * SNAPSHOT_STATES + r->state, hash_of(r->id)),
-        r->links.n > 0);
+        hash_of(r->for_site) + (r->links.n > 0));
 }
 
 /* Keeps s->json. Its `link_bytes` don't count toward SNAPSHOT_BYTES_MAX. */
@@ -238,6 +239,7 @@ static void add_alert(struct snapshot_scan *s, const struct edge *e, const struc
     if (fits || c->record_bytes == 0) {
         r.text = snapshot_text(overview_summary(alert_annotations(a, scratch)));
         r.id = silence_id_of(e, &r, now, scratch);
+        r.for_site = edge_alert_other_site(e, a);
         if (!encode(s, &r))
             fits = false;
         else if (s->json.n > c->record_bytes)

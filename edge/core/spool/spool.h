@@ -93,6 +93,9 @@ struct spool_row {
     struct str json; /* the row as it is sent to global nodes, without its ages */
 };
 
+/* Returns the for_site with which the row was appended. */
+struct str spool_row_for_site(const struct spool_row *row);
+
 /* A transition to append to the spool. All strings are borrowed.
  *
  * Rows of kinds other than "episode" use the same fields. For them, `fp` identifies the subject
@@ -106,6 +109,7 @@ struct spool_change {
     const char *reason; /* for example open, suppressed, unsuppressed, explicit or timeout */
     struct str suppressed;
     struct labels labels, annotations;
+    struct str for_site; /* The other site that a hub's alert is about, or "". */
     struct str generator_url;
     int64_t starts_wall_ms, ends_wall_ms; /* WALL_ABSENT is sent as 0 */
     int64_t suppressed_until_wall_ms;     /* The end of the silence or time interval, or 0. */

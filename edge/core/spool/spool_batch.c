@@ -3,6 +3,7 @@
 #include "edge/core/spool/spool_batch.h"
 
 #include "common/base/json/json.h"
+#include "common/base/json/json_output.h"
 #include "common/base/text/time_text.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/spool/spool.h"
@@ -107,8 +108,22 @@ static void write_tail(struct buf *b, const struct spool_change *c, bool with_an
         json_put_bool(&w, "copy", true);
     if (c->suppressed_until_wall_ms > 0)
         json_put_i64(&w, "suppressed_until_ms", c->suppressed_until_wall_ms);
+    json_put_nonempty(&w, "for_site", c->for_site); /* See spool_row_for_site. */
     json_close_object(&w);
     b->p[0] = ','; /* replace the opening brace, because the tail continues the head's object */
+}
+
+/* A label can have the same name, but only this member can end the row with a string. */
+struct str spool_row_for_site(const struct spool_row *row)
+{
+    const struct str key = STR(",\"for_site\":\""), end = STR("\"}");
+    size_t to = row->json.n - end.n, from = to;
+
+    if (!str_ends(row->json, end))
+        return STR_EMPTY;
+    while (from > 0 && row->json.p[from - 1] != '"')
+        from--;
+    return str_ends(str_sub(row->json, 0, from), key) ? str_sub(row->json, from, to) : STR_EMPTY;
 }
 
 void spool_change_tail(struct buf *b, const struct spool_change *c)

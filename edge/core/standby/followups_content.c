@@ -3,6 +3,7 @@
 #include "common/core/escalation/snooze.h"
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
+#include "edge/core/alerts/alert_sites.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/answers.h"
 #include "edge/core/standby/followups_internal.h"
@@ -97,22 +98,21 @@ static struct str receiver_name(const struct followup_message *p)
     return str_from(p->r.receiver + (p->person != NULL ? p->person->name.n + strlen("/") : 0));
 }
 
-static struct notice_page *notice_page(const struct followup_message *p, struct now now,
-                                       struct arena *a)
+static struct notice_page *notice_page(const struct edge *e, const struct followup_message *p,
+                                       struct now now, struct arena *a)
 {
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     const struct incident_facts *facts = &p->incident->facts;
     const struct ack *answer =
         answers_stop_run(&facts->shared) ? ack_list_last(&facts->shared.acks) : NULL;
     const struct ack *snooze = ack_list_snooze(&facts->shared.acks);
-    struct str *site = ARENA_NEW(a, struct str);
+    struct str_list sites = edge_alert_sites(e, p->r.alerts, p->r.alerts_n, a);
     struct str id = arena_str(a, str_from(p->r.shown_id));
     struct str text =
         arena_fmt(a, STR_FMT "|%s|%u%.0u", STR_ARG(id), p->r.id, p->event, p->r.reopens);
     char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
     bool acked = p->event == NOTICE_ACKNOWLEDGED, reopened = p->event == NOTICE_REOPENED;
 
-    *site = arena_str(a, ((const struct edge_config *)p->outgoing.config)->federation->site);
     sha256_hex(text.p, text.n, hex);
     *ret = (struct notice_page){
         .event = p->event,
@@ -123,8 +123,8 @@ static struct notice_page *notice_page(const struct followup_message *p, struct 
         .by = STR_EMPTY,
         .comment = STR_EMPTY,
         .generation = p->r.generation,
-        .affected_sites = site,
-        .affected_sites_n = 1,
+        .affected_sites = sites.v,
+        .affected_sites_n = sites.n,
         .suppressed_alerts = p->incident->suppressed.n,
         .expired_alerts = count_expired(p),
         .target = arena_str(a, receiver_name(p)),
@@ -156,7 +156,7 @@ const struct notice *tracked_page_notice(const struct edge *e, const struct foll
                                          struct now now, struct arena *a)
 {
     struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, FOLLOWUP_ALERTS_MAX);
-    struct notice_page *page = notice_page(p, now, a);
+    struct notice_page *page = notice_page(e, p, now, a);
     struct notice *n = standby_notice(e, p->r.incident, page, v, notice_alerts(e, p, a, v), a);
 
     n->user = user_copy(a, p->person);
@@ -178,7 +178,7 @@ const struct notice *tracked_pages_digest(const struct edge *e, struct outbox_me
         const struct alert *first =
             p->r.alerts_n > 0 ? alerts_find(edge_alerts(e), p->r.alerts[0]) : NULL;
 
-        entries[k] = (struct digest_entry){.page = notice_page(p, now, a),
+        entries[k] = (struct digest_entry){.page = notice_page(e, p, now, a),
                                            .rank = p->event == NOTICE_REOPENED};
         if (first != NULL)
             entries[k].labels = labels_copy(a, alert_labels(first, a));

@@ -9,6 +9,7 @@
 #include "common/core/model/user_copy.h"
 #include "common/core/notify/digest.h"
 #include "common/core/page_text/page_wording.h"
+#include "edge/core/alerts/alert_sites.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/decision.h"
@@ -393,21 +394,20 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     const struct edge_config *config = p->outgoing.config;
     size_t steps_n = config->federation->standby.steps_n;
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
-    struct str *site = ARENA_NEW(a, struct str);
+    struct str_list sites = edge_alert_sites(e, p->incident->firing.v, p->incident->firing.n, a);
     struct str id = arena_str(a, str_from(standby_display_id(p->incident)));
     struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s%.0u", STR_ARG(id), r->generation, p->step,
                                 p->outgoing.attempt.entry.p, p->extra);
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
-    *site = arena_str(a, edge_config(e)->federation->site);
     sha256_hex(text.p, text.n, key);
     *ret = (struct notice_page){
         .incident = id,
         .title = arena_str(a, str_from(p->incident->title)),
         .opened_wall_ms = earliest_start_wall_ms(e, p->incident, p->incident->firing.n),
         .generation = r->generation,
-        .affected_sites = site,
-        .affected_sites_n = 1,
+        .affected_sites = sites.v,
+        .affected_sites_n = sites.n,
         .suppressed_alerts = p->incident->suppressed.n,
         .round = (unsigned)((p->step - 1) / steps_n),
         .step = (unsigned)((p->step - 1) % steps_n),

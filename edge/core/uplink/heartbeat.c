@@ -31,6 +31,21 @@ static void write_globals(const struct uplink *u, size_t i, struct now now, stru
     json_close_array(w);
 }
 
+/* The list can be large, so it is sent only to a node that does not know its hash. */
+static void write_hub_sites(const struct hub_sites *hub, bool with_list, struct json_writer *w)
+{
+    json_key_object(w, "reports_for");
+    JSON_PUT(w, KV_HEX("hash", hub->hash));
+    if (with_list) {
+        json_put_str(w, "label", hub->label);
+        json_key_array(w, "sites");
+        for (size_t i = 0; i < hub->sites_n; i++)
+            json_add_str(w, hub->sites[i]);
+        json_close_array(w);
+    }
+    json_close_object(w);
+}
+
 static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, struct now now,
                            struct out *out)
 {
@@ -71,6 +86,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
                      u->config->web_url.n > 0 ? u->config->web_url : u->external_url);
     if (u->config->standby.needs_roster)
         JSON_PUT(&w, KV_HEX("roster", u->roster.hash(u->roster.arg)));
+    if (u->config->reports_for.sites_n > 0)
+        write_hub_sites(&u->config->reports_for, n->wants_hub_sites, &w);
     write_globals(u, i, now, &w);
     config_hashes_put(&w, &hashes);
     orphaned_alerts_write(&n->orphaned, now, &w);
@@ -218,11 +235,12 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
 {
     struct edge_duty_token token;
     bool released = false, vacant = false, short_lease = false, connected = !n->known;
-    bool storage_failing = false;
+    bool storage_failing = false, wants_hub_sites = false;
 
     if (!parse_token(o, n, &token) ||
         JSON_GET(o, NULL, INTO("released", &released), INTO("vacant", &vacant),
-                 INTO("short_lease", &short_lease), INTO("storage_failing", &storage_failing)) < 0)
+                 INTO("short_lease", &short_lease), INTO("storage_failing", &storage_failing),
+                 INTO("wants_reports_for", &wants_hub_sites)) < 0)
         return false;
     if (!lanes_position(u, n, sent, o, now, out))
         return false;
@@ -238,6 +256,8 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
     n->accepts_snapshots = (capabilities_read_object(o) & CAN_SNAPSHOTS) != 0;
+    u->duty.nodes[uplink_index(u, n)].needs_heartbeat |= wants_hub_sites && !n->wants_hub_sites;
+    n->wants_hub_sites = wants_hub_sites;
     measure_clock(u, n, sent, o, now);
     update_lowest_edge(u, n);
     if (connected)

@@ -106,6 +106,7 @@ struct uplink_node {
     /* Number of edges that the node serves, from its last heartbeat response. 0 if not reported. */
     uint64_t edges;
     bool accepts_snapshots; /* From the node's last heartbeat response. */
+    bool wants_hub_sites;   /* That response has asked for the list of reports_for. */
     /* State for sending resolutions first to a node that has too many alerts (see
      * send_resolves_first). */
     struct resolves_first {

@@ -9,6 +9,7 @@
 #include "global/core/api/reassign_warning.h"
 #include "global/core/api/response.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
@@ -17,6 +18,7 @@
 #include "global/core/incidents/paging/ack_links.h"
 #include "global/core/incidents/paging/targets.h"
 #include "global/core/incidents/record/action_log.h"
+#include "global/core/incidents/record/firing_by_site.h"
 #include "global/core/incidents/record/incident.h"
 
 /* Parses the comment in the request body into ret->text. See request_read_comment. */
@@ -194,8 +196,9 @@ static struct str granted_site(const struct global *g, struct subject user,
 {
     struct str_list granted = subject_sites(node_config(g), user, a);
 
-    for (size_t n = 0; n < i->firing_sites.n; n++) {
-        struct str site = str_from(i->firing_sites.v[n].site->name);
+    for (const struct report *r = NULL;
+         granted.n > 0 && (r = firing_index_next_alert_site(i, r)) != NULL;) {
+        struct str site = report_site(r);
 
         if (str_is_among(site, granted.v, granted.n))
             return site;

@@ -106,7 +106,7 @@ static size_t find_incidents(const struct global *g, const struct bulk_params *w
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (i->facts.resolved || (w->team.n > 0 && !str_eq_c(w->team, i->facts.shared.team_name)) ||
-            (w->site.n > 0 && !incident_has_site(i, w->site)) ||
+            (w->site.n > 0 && !incident_has_alert_site(i, w->site)) ||
             !bulk_params_allow(w, incident_id(i), incident_state(i)) || !has_matching_alert(i, w))
             continue;
         if (w->skips_suppressed && incident_suppressed(g, i))

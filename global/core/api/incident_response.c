@@ -159,8 +159,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
         JSON_PUT(w, KV_TIME("group_wait_until", node_now(g).wall_ms + group_wait_until_mono(g, i) -
                                                     node_now(g).mono_ms));
     json_key_array(w, "affected_sites");
-    for (size_t n = 0; n < i->sites.n; n++)
-        json_add_str(w, str_from(i->sites.v[n]));
+    VEC_EACH (incident_alert_sites(i), char *const, site)
+        json_add_str(w, str_from(*site));
     json_close_array(w);
     incident_write_aliases(w, i);
     JSON_PUT(w, KV("alerts", alerts), KV("stale_members", stale),
@@ -206,6 +206,8 @@ static void add_report(struct json_writer *w, const struct global *g, struct str
                        bool duplicate)
 {
     json_open_object(w);
+    if (report->s.via_hub)
+        json_put_str(w, "hub", report_reporting_site(report));
     JSON_PUT(w, KV("site", report_site(report)), KV("node", report->stream->node),
              KV_HEX("fingerprint", report->fp),
              KV("state", report_stale(report) ? STR("stale")

@@ -26,14 +26,13 @@
 
 /* ---- Site matchers ---- */
 
-static struct str format_known_sites(const struct global *g, struct arena *a)
+static struct str format_sites(struct str_list sites, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
-    size_t n = 0;
 
-    for (const struct site *s = site_first(g); s != NULL && n < SITES_NAMED_MAX; s = site_next(s))
-        buf_add_fmt(&b, "%s%s", n++ > 0 ? ", " : "", s->name);
-    if (site_count(g) > n)
+    for (size_t n = 0; n < sites.n && n < SITES_NAMED_MAX; n++)
+        buf_add_fmt(&b, "%s" STR_FMT, n > 0 ? ", " : "", STR_ARG(sites.v[n]));
+    if (sites.n > SITES_NAMED_MAX)
         buf_add_str(&b, STR(" …"));
     return buf_take(&b, a);
 }
@@ -41,14 +40,16 @@ static struct str format_known_sites(const struct global *g, struct arena *a)
 static struct str unknown_site_warning(const struct global *g, const struct matchers *m,
                                        struct arena *a)
 {
-    for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
-        if (site_may_match(s, m))
+    const struct str_list known = known_site_names(g, a);
+
+    VEC_EACH (&known, const struct str, site) {
+        if (site_name_may_match(*site, m))
             return STR_EMPTY;
     }
     if (site_first(g) == NULL)
         return STR("no site has connected to this global node yet");
     return arena_fmt(a, "the silence does not match any known site (known sites: " STR_FMT ")",
-                     STR_ARG(format_known_sites(g, a)));
+                     STR_ARG(format_sites(known, a)));
 }
 
 /* ---- Other label matchers ---- */
@@ -68,7 +69,9 @@ static bool is_known_label(const struct global *g, struct str name)
 static struct str alertname_warning(const struct global *g, const struct matcher *m,
                                     struct arena *a)
 {
-    if (m->op != MATCH_EQ || site_find(g, m->value) == NULL)
+    const struct str_list known = known_site_names(g, a);
+
+    if (m->op != MATCH_EQ || !str_is_among(m->value, known.v, known.n))
         return STR_EMPTY;
     return arena_fmt(
         a, STR_FMT " is the name of a site, not an alert; did you mean site=\"" STR_FMT "\"?",
@@ -112,7 +115,7 @@ static struct str unreachable_site_warning(const struct global *g, const struct 
             return arena_fmt(a,
                              "site " STR_FMT " is unreachable, so its edges may continue to page "
                              "until they reconnect and receive this silence",
-                             STR_ARG(report_site(x)));
+                             STR_ARG(report_reporting_site(x)));
     }
     return STR_EMPTY;
 }

@@ -110,6 +110,10 @@ static const struct config_field fields[] = {
     KEY_LIST(schedules, schedules, SECTIONS,
              "On-call schedules, which determine who is on call at any given time.",
              .max = SCHEDULES_MAX, .section = &schedule_section),
+    KEY_LIST(hubs, hubs, SECTIONS,
+             "[Hubs](../operate/hubs.md), which are sites whose edges may report the alerts of "
+             "other sites. A hub gets the permissions of all entries that name it.",
+             .max = HUBS_MAX, .section = &hub_section),
     KEY_LIST(rosters, rosters, SECTIONS,
              "Schedules, users and contacts that each site's edges store for paging on standby. A "
              "site gets the combination of all entries that list it. A site without an entry keeps "

@@ -24,6 +24,7 @@
 #include "global/core/config/settings/buttons_config.h"
 #include "global/core/config/settings/editing_config.h"
 #include "global/core/config/settings/history_config.h"
+#include "global/core/config/settings/hubs_config.h"
 #include "global/core/config/settings/outage_alarm_config.h"
 #include "global/core/config/settings/pagerduty_config.h"
 #include "global/core/config/settings/profiles_config.h"
@@ -196,6 +197,8 @@ struct global_config {
     size_t schedules_n;
     const struct roster_entry *rosters;
     size_t rosters_n;
+    const struct hub_entry *hubs;
+    size_t hubs_n;
     const struct team *teams;
     size_t teams_n;
     /* Sorted indexes, which only a combination of parts has. */

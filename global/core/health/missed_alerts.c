@@ -213,7 +213,7 @@ void missed_alerts_note(struct global *g, const struct report *report, struct ou
         return;
     struct subject subject = subject_of(g, report, out_arena(out));
     uint64_t firing_id =
-        standby_site_firing_id(report_site(report), report->fp, report->s.starts_wall_ms);
+        standby_site_firing_id(report_reporting_site(report), report->fp, report->s.starts_wall_ms);
     bool has_waited = waited_for_support_hours(g, report, subject.team);
 
     if (!(has_waited ? may_have_waited

@@ -1,5 +1,5 @@
 # The paging rules: which firings page, when they page, and what an answer covers.
-tocsin_pytest(answered_alerts common_failures expired_events group_wait handback hidden_hosts lasting_outages runs short_replies
+tocsin_pytest(answered_alerts common_failures expired_events group_wait handback hidden_hosts hubs lasting_outages runs short_replies
     site_labels slow_edge stretched_cluster)
 set_tests_properties(system_handback system_runs PROPERTIES COST 150)
 

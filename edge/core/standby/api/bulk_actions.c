@@ -54,10 +54,9 @@ static struct selection find_matching(const struct edge *e, const struct bulk_pa
     struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct standby_incident *i;
 
-    if (p->site.n > 0 && !str_eq(p->site, edge_config(e)->federation->site))
-        return ret;
     TAILQ_FOREACH (i, &edge_standby(e)->incidents, link) {
         if (!standby_is_shown_as_open(i) ||
+            (p->site.n > 0 && !standby_incident_has_site(e, i, p->site)) ||
             (p->team.n > 0 && !str_eq(p->team, standby_incident_team(e, i))))
             continue;
         if (!bulk_params_allow(p, str_from(standby_display_id(i)), standby_incident_state(i)))

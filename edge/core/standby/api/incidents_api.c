@@ -8,6 +8,7 @@
 #include "common/core/api/response.h"
 #include "common/core/escalation/firing_token.h"
 #include "common/core/escalation/snooze.h"
+#include "edge/core/alerts/alert_sites.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
@@ -247,6 +248,21 @@ static void write_suppressed(struct edge *e, const struct standby_incident *i, s
                                                             : STR("muted"));
 }
 
+static struct str_list sites_of(const struct edge *e, const struct standby_incident *i,
+                                struct arena *a)
+{
+    return edge_alert_sites(e, main_alerts(i)->v, main_alerts(i)->n, a);
+}
+
+bool standby_incident_has_site(const struct edge *e, const struct standby_incident *i,
+                               struct str site)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct str_list sites = sites_of(e, i, a);
+
+    return str_is_among(site, sites.v, sites.n);
+}
+
 void standby_incident_view(struct edge *e, const struct standby_incident *i, struct now now,
                            struct json_writer *w)
 {
@@ -255,6 +271,7 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     struct arena *arena CLEARED_ARENA = arena_new(0);
     struct str detail = label_of(e, i, STR("service"));
     const struct incident_sample sample = sample_of(e, i, arena);
+    const struct str_list sites = sites_of(e, i, arena);
 
     VEC_EACH (main_alerts(i), uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
@@ -270,7 +287,8 @@ void standby_incident_view(struct edge *e, const struct standby_incident *i, str
     incident_sample_put_subject(w, &sample, str_from(i->title), detail);
     json_put_nonempty(w, "summary", summary_of(&sample));
     json_key_array(w, "affected_sites");
-    json_add_str(w, edge_config(e)->federation->site);
+    VEC_EACH (&sites, const struct str, site)
+        json_add_str(w, *site);
     json_close_array(w);
     json_put_time(w, "opened_at", opened_wall_ms);
     write_answer(i, now, w);
@@ -290,11 +308,13 @@ static bool matches_search(const struct edge *e, const struct standby_incident *
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct buf text CLEARED = BUF_EMPTY;
     const struct incident_sample sample = sample_of(e, i, a);
+    const struct str_list sites = sites_of(e, i, a);
 
-    buf_add_fmt(&text, "%s %s (" STR_FMT ") " STR_FMT " " STR_FMT " " STR_FMT,
-                standby_display_id(i), i->title, STR_ARG(label_of(e, i, STR("service"))),
-                STR_ARG(summary_of(&sample)), STR_ARG(standby_incident_team(e, i)),
-                STR_ARG(edge_config(e)->federation->site));
+    buf_add_fmt(&text, "%s %s (" STR_FMT ") " STR_FMT " " STR_FMT, standby_display_id(i), i->title,
+                STR_ARG(label_of(e, i, STR("service"))), STR_ARG(summary_of(&sample)),
+                STR_ARG(standby_incident_team(e, i)));
+    VEC_EACH (&sites, const struct str, site)
+        buf_add_fmt(&text, " " STR_FMT, STR_ARG(*site));
     return incident_sample_matches(&sample, q, &text);
 }
 
@@ -306,7 +326,7 @@ static bool passes_filters(const struct edge *e, const struct standby_incident *
     return standby_is_shown_as_open(i) && q->folded_under.n == 0 &&
            (q->urgency.n == 0 || str_eq_c(q->urgency, "high")) &&
            (q->team.n == 0 || str_eq(q->team, standby_incident_team(e, i))) &&
-           (q->site.n == 0 || str_eq(q->site, edge_config(e)->federation->site)) &&
+           (q->site.n == 0 || standby_incident_has_site(e, i, q->site)) &&
            (q->search.n == 0 || matches_search(e, i, q));
 }
 
@@ -396,7 +416,7 @@ static void write_alerts(struct edge *e, const struct standby_incident *i,
             (*all)++ >= ALERTS_SHOWN_MAX)
             continue;
         json_open_object(w);
-        JSON_PUT(w, KV("site", edge_config(e)->federation->site), KV("state", STR("firing")),
+        JSON_PUT(w, KV("site", edge_alert_site(e, m)), KV("state", STR("firing")),
                  KV("suppressed", edge_suppress_cause(e, m, STR_EMPTY, now, a)),
                  KV_TIME("starts_at", paging_starts_wall_ms(e, m)));
         labels_put_json(w, "labels", alert_labels(m, a));

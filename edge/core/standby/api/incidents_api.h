@@ -24,5 +24,7 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
 const char *standby_incident_state(const struct standby_incident *i);
 struct str standby_incident_team(const struct edge *e, const struct standby_incident *i);
 /* Writes the incident as a JSON object, as it appears in a list. */
+bool standby_incident_has_site(const struct edge *e, const struct standby_incident *i,
+                               struct str site);
 void standby_incident_view(struct edge *e, const struct standby_incident *i, struct now now,
                            struct json_writer *w);

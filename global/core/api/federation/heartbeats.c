@@ -22,7 +22,7 @@
 
 #include <errno.h>
 
-#define HEARTBEAT_BYTES_MAX KIB(64)
+#define HEARTBEAT_BYTES_MAX KIB(160) /* The sites of a hub can take 66 kB. */
 
 /* An edge's contact with another global node is ignored if it is older than this. */
 #define HEARD_MAX_MS MS_PER_H
@@ -185,6 +185,7 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     json_put_flag(w, "vacant", duty_is_vacant(g, s));
     json_put_flag(w, "short_lease", duty_offers_short_lease(s));
     json_put_flag(w, "storage_failing", node_storage_is_failing(g));
+    json_put_flag(w, "wants_reports_for", hubs_want_list(s));
     capabilities_write(w, s->capabilities & CAN_SNAPSHOTS);
     ingest_put_kinds(w);
     put_streams(w, g, s);
@@ -222,6 +223,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
                 node_modules(g)->federation_counts->grants++;
             else if (h.echo.present && !node_context(g)->stopping)
                 global_count_rejection(g, out, r, REJECTED_ECHO);
+            hubs_on_heartbeat(s, body);
             rosters_on_heartbeat(g, s, body);
             snapshots_on_heartbeat(g, s);
             orphans_read_answers(g, s, body, out);

@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/api/response.h"
 #include "common/core/engine/deferred_replies.h"
+#include "common/core/model/site_label.h"
 #include "global/core/api/federation/federation_internal.h"
 #include "global/core/api/federation/relay_message.h"
 #include "global/core/cluster/node/node.h"
@@ -226,6 +227,19 @@ static int read_batch(const struct json_view *o, struct str site, struct arena *
         read_voids(o, a, b, err) < 0)
         return -EINVAL;
     return b->unknown_seq == 0 ? check_coverage(b, err) : 0;
+}
+
+/* Sets the row's site, and converts the time at which the edge first saw the alert to this node's
+ * clock, which may differ. */
+static void complete_row(struct global *g, const struct stream *s, struct report_state *row,
+                         struct arena *a)
+{
+    const struct labels sent = row->sent_labels;
+
+    hub_place_row(g, s, row, a);
+    node_modules(g)->federation_counts->site_overwritten +=
+        labels_name_other_site(sent, labels_get(row->labels, STR(SITE_LABEL)));
+    row->first_seen_wall_ms = clocks_translate(s, row->first_seen_wall_ms);
 }
 
 /* ---- stream positions ---- */
@@ -545,6 +559,7 @@ bool ingest_relayed(struct global *g, struct stream *s, const struct relay_strea
         if (row.state.epoch < before.epoch || is_history(g, s, it) ||
             (row.state.epoch == before.epoch && was_received(&before, row.state.seq)))
             continue;
+        hub_place_row(g, s, &row.state, out_arena(out));
         if (has_room_for(g, s, &(struct batch){.rows = &row, .rows_n = 1}))
             node_modules(g)->federation_counts->rows_relayed += row.kind->apply(g, s, &row, out);
         else
@@ -594,15 +609,11 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
         job_free(j);
         return;
     }
-    /* Convert the time at which the edge first saw each alert to this node's clock, which may
-     * differ. */
     for (size_t i = 0; i < b->rows_n; i++)
-        b->rows[i].state.first_seen_wall_ms =
-            clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
+        complete_row(g, s, &b->rows[i].state, j->arena);
     node_modules(g)->federation_counts->batches++;
     node_modules(g)->federation_counts->voids += b->voids_n;
     node_modules(g)->federation_counts->strings_truncated += b->limits.truncated;
-    node_modules(g)->federation_counts->site_overwritten += b->limits.site_overwritten;
     if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) {
         /* Queue the batch, so that ingest_run applies it in slices. */
         TAILQ_INSERT_TAIL(&t->jobs, j, link);

@@ -18,7 +18,7 @@
 static bool is_paging_for(const struct global *g, const struct site *site)
 {
     for (const struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
-        if (!TAILQ_EMPTY(&i->pages) && incident_has_site(i, str_from(site->name)))
+        if (!TAILQ_EMPTY(&i->pages) && incident_has_reporting_site(i, str_from(site->name)))
             return true;
     }
     return false;

@@ -31,7 +31,8 @@ void mirror_abridge(struct str body, struct buf *b)
     json_reader_open(&r);
     for (const char *from = r.at; json_reader_key(&r, &key); from = r.at) {
         /* `known` defines what a manual resolution covers. It always follows `forced`. */
-        bool omit = str_eq_c(key, "sites") || str_eq_c(key, "log") || str_eq_c(key, "messages") ||
+        bool omit = str_eq_c(key, "sites") || str_eq_c(key, "alert_sites") ||
+                    str_eq_c(key, "log") || str_eq_c(key, "messages") ||
                     str_eq_c(key, "gap_rows") || (str_eq_c(key, "known") && !forced);
 
         if (!str_eq_c(key, "forced") || !json_reader_get_bool(&r, &forced))

@@ -94,14 +94,6 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
     return 0;
 }
 
-/* Sets the `site` label to the site in the edge's certificate, whatever the row says. */
-static struct labels with_site(struct arena *a, struct labels l, struct str site,
-                               struct report_row_limits *limits)
-{
-    limits->site_overwritten += labels_name_other_site(l, site);
-    return labels_at_site(a, l, site);
-}
-
 static int read_state(const struct json_view *o, bool *ret_firing, struct err *err)
 {
     struct str state = STR_EMPTY;
@@ -140,7 +132,7 @@ int report_row_read(const struct json_view *o, struct str site, struct arena *ar
         JSON_GET(o, err, INTO("age_ms", &s.age_ms), INTO("resolved_age_ms", &s.resolved_age_ms),
                  INTO("gap_ms", &s.gap_ms), INTO("first_episode", &s.first_episode),
                  INTO("in_doubt", &s.in_doubt), INTO("gap_in_doubt", &s.gap_in_doubt),
-                 INTO("new_firing", &s.new_firing)) < 0)
+                 INTO("new_firing", &s.new_firing), INTO("for_site", &s.for_site)) < 0)
         return -EINVAL;
     if (read_labels(o, "labels", arena, label_limits, limits, &s.labels, err) < 0 ||
         read_labels(o, "annotations", arena, annotation_limits, limits, &s.annotations, err) < 0)
@@ -153,12 +145,23 @@ int report_row_read(const struct json_view *o, struct str site, struct arena *ar
     s.age_ms = min_i64(s.age_ms, STANDBY_TIMEOUT_MAX_MS);
     s.resolved_age_ms = min_i64(s.resolved_age_ms, STANDBY_TIMEOUT_MAX_MS);
     s.gap_ms = min_i64(s.gap_ms, STANDBY_TIMEOUT_MAX_MS);
-    s.labels = with_site(arena, s.labels, site, limits);
+    s.sent_labels = s.labels;
+    s.labels = labels_at_site(arena, s.labels, site);
     s.reason = cut(arena, s.reason, REPORT_REASON_MAX, limits);
     s.suppressed = cut(arena, s.suppressed, REPORT_REASON_MAX, limits);
     s.generator_url = cut(arena, s.generator_url, REPORT_URL_MAX, limits);
     *ret = s;
     return 0;
+}
+
+void report_row_set_site(struct report_state *s, struct str reporting, struct str site,
+                         struct arena *a)
+{
+    s->via_hub = !str_eq(site, reporting);
+    if (s->via_hub)
+        s->labels = labels_at_site(a, s->sent_labels, site);
+    s->sent_labels = (struct labels){0};
+    s->for_site = STR_EMPTY;
 }
 
 void report_row_write(struct json_writer *w, const struct report_state *s)
@@ -171,6 +174,8 @@ void report_row_write(struct json_writer *w, const struct report_state *s)
     JSON_PUT(w, KV("generator_url", s->generator_url), KV("starts_at_ms", s->starts_wall_ms),
              KV("ends_at_ms", s->ends_wall_ms), KV("first_seen_ms", s->first_seen_wall_ms),
              KV("transitions", s->transitions));
+    if (s->via_hub)
+        json_put_str(w, "for_site", labels_get(s->labels, STR(SITE_LABEL)));
     json_put_flag(w, "in_doubt", s->in_doubt);
     json_put_flag(w, "copy", s->is_copy);
     if (s->suppressed_until_wall_ms > 0)

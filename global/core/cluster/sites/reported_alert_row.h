@@ -12,8 +12,7 @@
 struct report_state;
 
 struct report_row_limits {
-    uint64_t truncated;        /* Number of strings that were truncated or dropped. */
-    uint64_t site_overwritten; /* Number of rows whose `site` label named a different site. */
+    uint64_t truncated; /* Number of strings that were truncated or dropped. */
 };
 
 /* Parses a row into *ret and sets its `site` label to `site`. The strings are in `arena`. Returns
@@ -21,5 +20,9 @@ struct report_row_limits {
 MUST_CHECK int report_row_read(const struct json_view *o, struct str site, struct arena *arena,
                                struct report_state *ret, struct report_row_limits *limits,
                                struct err *err);
+/* Completes a row that report_row_read has read for the `reporting` site. The caller must have
+ * checked that this site may report for `site`. */
+void report_row_set_site(struct report_state *s, struct str reporting, struct str site,
+                         struct arena *a);
 /* Writes the state's fields into a JSON object that is already open. */
 void report_row_write(struct json_writer *w, const struct report_state *s);

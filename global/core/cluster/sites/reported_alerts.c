@@ -393,7 +393,7 @@ static void record_change(struct global *g, struct report *report, enum report_c
     if (change == REPORT_RESOLVED)
         doubt_others(g, report, out);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_APPLIED,
-                                         .site = report_site(report),
+                                         .site = report_reporting_site(report),
                                          .stream = str_from(report->stream->uuid),
                                          .node = str_from(report->stream->node),
                                          .fp = report->fp,
@@ -599,6 +599,9 @@ static bool restore_report(struct global *g, struct stream *s, uint64_t fp,
                  INTO("left_in", &incident)) < 0 ||
         report_find(s, fp) != NULL)
         return false;
+    /* The site was permitted when the row was stored. */
+    report_row_set_site(&state, site, identity_name_valid(state.for_site) ? state.for_site : site,
+                        a);
     state.epoch = joined_epoch = epoch;
     joined_episode = state.episode;
     if (JSON_GET(o, NULL, INTO("joined_epoch", &joined_epoch),

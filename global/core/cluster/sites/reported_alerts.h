@@ -35,7 +35,7 @@ struct report_state {
     uint64_t epoch, seq, episode;
     struct str suppressed; /* Cause of the suppression, or "" if the alert is not suppressed. */
     struct str reason;
-    struct labels labels; /* The `site` label comes from the edge's certificate. */
+    struct labels labels; /* The `site` label is the certificate's site, unless `via_hub` is set. */
     struct labels annotations;
     struct str generator_url;
     int64_t starts_wall_ms, ends_wall_ms; /* As reported by the edge, for display. */
@@ -47,6 +47,11 @@ struct report_state {
     bool firing;
     bool is_copy;  /* The edge has received the alert from a peer, not from its sender. */
     bool in_doubt; /* The resolve is in doubt (rule M1). */
+    bool via_hub;  /* The alert is about another site than the one that reports it (R18). */
+
+    /* These two members are set only between report_row_read and report_row_set_site. */
+    struct labels sent_labels;
+    struct str for_site;
 
     /* The following members are valid only while the row is being applied. The edge has measured
      * the times, and each is -1 if the row lacks it. See docs/formats/federation.md. */
@@ -269,8 +274,14 @@ static inline void report_set_silenced(struct report *report, bool silenced)
         (silenced || report->silenced_by_copy) && str_starts(report->s.suppressed, STR("silence:"));
 }
 
-/* Returns the report's `site` label. The string is borrowed from the report. */
+/* Returns the site that the alert is about, which is its `site` label. The string is borrowed from
+ * the report. */
 struct str report_site(const struct report *report);
+
+static inline struct str report_reporting_site(const struct report *report)
+{
+    return str_from(report->stream->site->name);
+}
 
 /* Stores the report. Call it after changing report->incident outside an event handler. */
 void report_put(const struct global *g, struct report *report, struct out *out);

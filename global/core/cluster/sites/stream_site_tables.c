@@ -44,6 +44,7 @@ void streams_free(struct global *g)
         HASH_DEL(t->by_uuid, s);
         id_map_clear(&s->reports_by_fp);
         edge_snapshot_free(s->snapshot);
+        edge_hub_sites_clear(&s->hub);
         free(s);
     }
     HASH_ITER (hh, t->sites, site, site_next_one) {
@@ -219,6 +220,7 @@ void stream_delete(struct global *g, struct stream *s, struct out *out)
     HASH_DEL(t->by_uuid, s);
     id_map_clear(&s->reports_by_fp);
     edge_snapshot_free(s->snapshot);
+    edge_hub_sites_clear(&s->hub);
     free(s);
 }
 

@@ -17,6 +17,7 @@
 #include "common/core/engine/engine.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
 #include "common/core/model/capabilities.h"
+#include "global/core/cluster/sites/hubs.h"
 
 struct global;
 struct standby_report;
@@ -194,6 +195,7 @@ struct stream {
      * these edges can first return this node's earlier mirrors. */
     int64_t hold_polls_until_mono_ms;
 
+    struct edge_hub_sites hub;
     struct edge_snapshot *snapshot; /* Owned. NULL unless the edge has sent one. */
 
     /* All reports of this stream, firing or resolved, oldest first. */

@@ -1,3 +1,4 @@
+#include "common/base/vec.h"
 #include "common/core/monitoring/silence_reach.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
@@ -31,13 +32,15 @@ static void add_muted(const struct global *g, const struct silence *s, struct la
                       struct names *muted)
 {
     const struct global_config *c = node_config(g);
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct str_list sites = known_site_names(g, a);
 
     for (const struct team *team = c->teams; team < c->teams + c->teams_n; team++) {
         if (silence_matches_scope(s, any, &team->owns) && silence_covers_team(c, s, team))
             add_name(muted, "team", team->name);
     }
-    for (const struct site *site = site_first(g); site != NULL; site = site_next(site)) {
-        struct matcher here = {.op = MATCH_EQ, .name = STR("site"), .value = str_from(site->name)};
+    VEC_EACH (&sites, const struct str, site) {
+        struct matcher here = {.op = MATCH_EQ, .name = STR("site"), .value = *site};
 
         if (silence_matches_scope(s, any, &(struct matchers){&here, 1}) &&
             silence_covers_team(c, s, c->root))

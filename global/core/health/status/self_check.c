@@ -247,6 +247,7 @@ static struct str describe_probe(const struct global *g, const struct stream *s,
         findings_read(&f, report);
         check_users(g, s, report, &f);
         rosters_check(g, s, &f);
+        hubs_check_edge(g, s, &f);
     } else {
         findings_add(&f, CHECK_EDGES, CHECK_UNKNOWN, "Fix the listed problems, and check again.",
                      "The edges report too many problems to show all of them.");

@@ -24,7 +24,7 @@ int64_t report_began_wall_ms(const struct global *g, const struct report *report
 static int by_site_and_time(const void *left, const void *right)
 {
     const struct onset *a = left, *b = right;
-    int order = a->site == b->site ? 0 : strcmp(a->site, b->site);
+    int order = str_cmp(a->site, b->site);
 
     return order != 0 ? order : COMPARE(a->wall_ms, b->wall_ms);
 }
@@ -39,7 +39,7 @@ bool onsets_end_with(const struct onsets *onsets, const struct onset *next)
 {
     const struct onset *last = onsets->n > 0 ? &onsets->v[onsets->n - 1] : NULL;
 
-    return last != NULL && last->incident == next->incident && last->site == next->site &&
+    return last != NULL && last->incident == next->incident && str_eq(last->site, next->site) &&
            llabs(last->wall_ms - next->wall_ms) < MS_PER_S;
 }
 
@@ -84,7 +84,10 @@ static void add_paged(const struct global *g, struct incident *i, int64_t oldest
     const struct report *report;
 
     TAILQ_FOREACH (report, &i->holding, holding_link) {
-        struct onset o = {report->stream->site->name, report_began_wall_ms(g, report), 0, i};
+        struct onset o = {.site = report_site(report),
+                          .wall_ms = report_began_wall_ms(g, report),
+                          .incident = i,
+                          .reporting_site = report_reporting_site(report)};
 
         if (report_was_always_left_out(report) ||
             (report->suppression.ended_wall_ms == 0 && onsets_end_with(all, &o)))
@@ -115,7 +118,8 @@ static bool has_any_paged_since(const struct global *g, int64_t wall_ms)
 
 static bool coincide(const struct onset *earlier, const struct onset *later)
 {
-    return earlier->site == later->site && later->wall_ms - earlier->wall_ms <= OUTAGE_WINDOW_MS;
+    return str_eq(earlier->site, later->site) &&
+           later->wall_ms - earlier->wall_ms <= OUTAGE_WINDOW_MS;
 }
 
 struct onsets onsets_coinciding(const struct global *g, int64_t oldest_wall_ms,

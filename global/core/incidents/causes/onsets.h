@@ -7,10 +7,11 @@
 
 /* When an alert began at a site. It also stands for the incident's next alerts within a second. */
 struct onset {
-    const char *site;
+    struct str site; /* Borrowed from a report or an incident. */
     int64_t wall_ms;
     int64_t paged_wall_ms; /* The first page that named the alert. */
     struct incident *incident;
+    struct str reporting_site; /* Set only for a paged alert. */
 };
 
 struct onsets {

@@ -68,8 +68,8 @@ struct incident *open_outage_cause(const struct global *g, const struct open_out
 
 bool open_outage_shares_site(const struct open_outage *o, const struct incident *i)
 {
-    VEC_EACH (&i->firing_sites, const struct firing_site, at) {
-        if (str_is_among(str_from(at->site->name), o->sites.v, o->sites.n))
+    for (const struct report *r = NULL; (r = firing_index_next_alert_site(i, r)) != NULL;) {
+        if (str_is_among(report_site(r), o->sites.v, o->sites.n))
             return true;
     }
     return false;

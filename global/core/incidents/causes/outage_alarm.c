@@ -41,7 +41,9 @@ struct onsets outage_alarm_onsets(const struct global *g, const struct incident 
 /* M2, M3: returns the site that joined last if no page or answer has included it, or else "". */
 static struct str unanswered_site(const struct incident *alarm)
 {
-    if (alarm->sites.n <= alarm->facts.shared.sites_paged || alarm->sites.n == 1)
+    size_t sites = incident_alert_sites(alarm)->n;
+
+    if (sites <= alarm->facts.shared.sites_paged || sites == 1)
         return STR_EMPTY;
     VEC_EACH (&alarm->facts.shared.acks, const struct ack, a) {
         int64_t known_ms = a->message_wall_ms != 0 ? a->message_wall_ms : a->at_wall_ms;
@@ -67,7 +69,7 @@ static struct str site_of_later_outage(const struct global *g, const struct inci
     VEC_EACH (&onsets, const struct onset, o) {
         /* A page from a clock that is ahead would be later than each new answer. */
         if (o->paged_wall_ms <= node_now(g).wall_ms)
-            return str_from(o->site);
+            return o->site;
     }
     return STR_EMPTY;
 }
@@ -142,7 +144,7 @@ static struct incident *raise_alarm(struct global *g, const struct onsets *onset
     struct incident *alarm;
 
     for (size_t n = 0; n < onsets->n; n++) {
-        sites[n] = str_from(onsets->v[n].site);
+        sites[n] = onsets->v[n].site;
         teams[n] = onsets->v[n].incident->team->name;
     }
     where = list_names(sites, onsets->n, SITES_LISTED, a);
@@ -154,14 +156,14 @@ static struct incident *raise_alarm(struct global *g, const struct onsets *onset
         return alarm;
     incident_set_system_summary(g, alarm, alert.summary);
     for (size_t n = 0; n < onsets->n; n++)
-        incident_affect_site(g, alarm, sites[n], out);
+        incident_affect_site(g, alarm, onsets->v[n].reporting_site, onsets->v[n].site, out);
     return alarm;
 }
 
 static bool has_all_sites(const struct incident *alarm, const struct onsets *onsets)
 {
     VEC_EACH (onsets, const struct onset, o) {
-        if (!incident_has_site(alarm, str_from(o->site)))
+        if (!incident_has_alert_site(alarm, o->site))
             return false;
     }
     return true;

@@ -24,8 +24,9 @@ static struct onsets system_onsets(const struct global *g, const struct incident
 
     if (system_alert_is_outage(i->system))
         return outage_alarm_onsets(g, i, a);
-    for (size_t n = 0; n < i->sites.n; n++)
-        *ARENA_PUSH(a, &ret) = (struct onset){.site = i->sites.v[n], .wall_ms = i->opened_wall_ms};
+    VEC_EACH (incident_alert_sites(i), char *const, site)
+        *ARENA_PUSH(a, &ret) =
+            (struct onset){.site = str_from(*site), .wall_ms = i->opened_wall_ms};
     return ret;
 }
 
@@ -37,7 +38,7 @@ struct onsets related_onsets(const struct global *g, const struct incident *of, 
     if (of->system != NULL && !of->facts.resolved)
         return system_onsets(g, of, a);
     TAILQ_FOREACH (r, &of->holding, holding_link) {
-        const char *site = r->stream->site->name;
+        struct str site = report_site(r);
 
         add_onset(&began, (struct onset){.site = site, .wall_ms = report_began_wall_ms(g, r)}, a);
         add_onset(&unsuppressed,
@@ -49,14 +50,14 @@ struct onsets related_onsets(const struct global *g, const struct incident *of, 
     return began;
 }
 
-static bool is_near(const struct onsets *onsets, const char *site, int64_t wall_ms)
+static bool is_near(const struct onsets *onsets, struct str site, int64_t wall_ms)
 {
     size_t low = 0, high = onsets->n;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         const struct onset *o = &onsets->v[middle];
-        int order = strcmp(o->site, site);
+        int order = str_cmp(o->site, site);
 
         if (order == 0 && llabs(o->wall_ms - wall_ms) <= OUTAGE_WINDOW_MS)
             return true;
@@ -71,7 +72,7 @@ static bool is_near(const struct onsets *onsets, const char *site, int64_t wall_
 static bool is_related_alert(const struct global *g, const struct report *r,
                              const struct onsets *onsets)
 {
-    const char *site = r->stream->site->name;
+    struct str site = report_site(r);
 
     return is_near(onsets, site, report_began_wall_ms(g, r)) ||
            (r->suppression.ended_wall_ms != 0 &&
@@ -92,7 +93,7 @@ static struct site_counts count_system_sites(const struct global *g, const struc
     bool is_counted = false;
 
     for (size_t n = 0; n < own.n; n++) {
-        if (n == 0 || own.v[n].site != own.v[n - 1].site) {
+        if (n == 0 || !str_eq(own.v[n].site, own.v[n - 1].site)) {
             ret.all++;
             is_counted = false;
         }

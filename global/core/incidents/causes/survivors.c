@@ -122,27 +122,24 @@ uint64_t survivor_answers(const struct global *g, const struct report *report,
     return ack_list_snooze_of(&i->facts.shared.acks, covering) != NULL ? covering : 0;
 }
 
-static bool has_survivor_at(const struct global *g, const struct firing_site *at,
-                            struct attachment_answers answers)
-{
-    for (const struct report *r = at->report; r != NULL; r = firing_index_next(r)) {
-        if (survivor_answers(g, r, answers) != 0)
-            return true;
-    }
-    return false;
-}
-
 void survivors_add_sites(const struct global *g, const struct incident *i, struct site_names *sites,
                          struct arena *a)
 {
     const struct attachment_answers answers = attachment_answers_of(g, i, attachment_cause(g, i));
 
-    VEC_EACH (&i->firing_sites, const struct firing_site, at) {
-        struct str name = str_from(at->site->name);
+    for (const struct report *r = TAILQ_FIRST(&i->holding); r != NULL;) {
+        struct str name = report_site(r);
+        bool is_listed =
+            sites->n > 0 && bsearch(&name, sites->v, sites->n, sizeof(name), order_by_str) != NULL;
 
-        if (str_is_among(name, sites->v, sites->n) || !has_survivor_at(g, at, answers))
+        if (!is_listed && survivor_answers(g, r, answers) == 0) {
+            r = TAILQ_NEXT(r, holding_link);
             continue;
-        *ARENA_PUSH(a, sites) = arena_str(a, name);
-        qsort(sites->v, sites->n, sizeof(*sites->v), order_by_str);
+        }
+        if (!is_listed) {
+            *ARENA_PUSH(a, sites) = arena_str(a, name);
+            qsort(sites->v, sites->n, sizeof(*sites->v), order_by_str);
+        }
+        r = firing_index_next_alert_site(i, r);
     }
 }

@@ -170,6 +170,7 @@ void unrelayed_apply_alert(struct global *g, const struct json_view *mirror, str
         return;
     if (report_count(g) >= node_context(g)->limits.reports_max)
         return;
+    hub_place_row(g, s, &row, out_arena(out));
     row.epoch = epoch;
     (void)report_apply(g, s, fp, &row, out);
 }

@@ -120,9 +120,7 @@ void generation_reuse(struct global *g, struct incident *i)
     REQUIRE(node_violations(g), i->facts.resolved);
     REQUIRE(node_violations(g), i->facts.shared.acks.n == 0);
 
-    VEC_EACH (&i->sites, char *, site)
-        free(*site);
-    i->sites.n = 0;
+    incident_clear_sites(i);
     i->ended_site = NULL;
     i->flapping = false;
     i->activity.n = 0;

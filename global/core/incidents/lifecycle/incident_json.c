@@ -46,16 +46,24 @@ static const struct json_field row_only_fields[] = {
 
 /* ---- writing ---- */
 
-static void put_sites(struct json_writer *w, const struct incident *i, bool all)
+static void put_sites(struct json_writer *w, const char *key, const struct site_list *l, bool all)
 {
-    json_key_array(w, "sites");
-    for (size_t n = 0; all && n < i->sites.n; n++) {
+    json_key_array(w, key);
+    for (size_t n = 0; all && n < l->n; n++) {
         /* The row is written for each new site, and the names are scattered across the heap. */
-        if (n + SITES_PREFETCHED < i->sites.n)
-            __builtin_prefetch(i->sites.v[n + SITES_PREFETCHED]);
-        json_add_str(w, str_from(i->sites.v[n]));
+        if (n + SITES_PREFETCHED < l->n)
+            __builtin_prefetch(l->v[n + SITES_PREFETCHED]);
+        json_add_str(w, str_from(l->v[n]));
     }
     json_close_array(w);
+}
+
+/* The alerts' sites are omitted first, so that they never displace what paging depends on. */
+static void put_site_lists(struct json_writer *w, const struct incident *i, enum brevity brevity)
+{
+    put_sites(w, "sites", &i->sites, brevity < NO_SITES);
+    if (i->has_alert_sites)
+        put_sites(w, "alert_sites", &i->alert_sites, brevity == FULL_BODY);
 }
 
 void incident_write_aliases(struct json_writer *w, const struct incident *i)
@@ -84,7 +92,7 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
         JSON_PUT(w, KV("system_summary", i->system->summary),
                  KV("system_over", i->system->resolved));
     }
-    put_sites(w, i, true);
+    put_site_lists(w, i, FULL_BODY);
     incident_write_aliases(w, i);
     JSON_PUT_FIELDS(w, forced, i);
     forced_alerts_write(w, &i->forced_alerts);
@@ -106,7 +114,7 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
     if (i->facts.resolved && (i->ended_site != NULL || (i->recovered && i->ended_wall_ms > 0)))
         JSON_PUT(w, KV("ended_at_ms", i->ended_wall_ms));
     json_put_flag(w, "suppressed_left", incident_holds_bystanders(i) || i->standings.moved > 0);
-    put_sites(w, i, brevity < NO_SITES);
+    put_site_lists(w, i, brevity);
     facts_write_mirror(w, &i->facts, brevity);
     /* A node that has only this mirror needs the title for the resolved notification. */
     if (brevity < NO_PAGED && (i->facts.paged.n > 0 || i->forced_alerts.n > 0))
@@ -148,19 +156,26 @@ static bool read_system(const struct json_view *o, struct incident *i)
     return true;
 }
 
+static void read_sites(const struct json_view *names, struct site_list *ret)
+{
+    JSON_VIEW_EACH (names, it) {
+        if (json_view_is(it, JSON_STRING))
+            (void)site_list_add(ret, it->text);
+    }
+}
+
 /* Parses the fields that the row and the mirror share. */
 static bool read_common(const struct json_view *o, struct incident *i)
 {
-    const struct json_view *sites = NULL;
+    const struct json_view *sites = NULL, *alert_sites = NULL;
 
     if (JSON_GET_FIELDS(o, identity_fields, i, NULL) < 0 ||
         JSON_GET_FIELDS(o, forced, i, NULL) < 0 ||
-        JSON_GET(o, NULL, INTO_ARRAY("sites", &sites)) < 0)
+        JSON_GET(o, NULL, INTO_ARRAY("sites", &sites), INTO_ARRAY("alert_sites", &alert_sites)) < 0)
         return false;
-    JSON_VIEW_EACH (sites, it) {
-        if (json_view_is(it, JSON_STRING))
-            (void)incident_add_site(i, it->text);
-    }
+    read_sites(sites, &i->sites);
+    read_sites(alert_sites, &i->alert_sites);
+    i->has_alert_sites = alert_sites != NULL;
     forced_alerts_read(o, &i->forced_alerts);
     digest_records_read(o, &i->digests);
     return true;

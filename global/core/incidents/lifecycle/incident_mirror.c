@@ -336,11 +336,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
     changes = merge_facts(g, i, remote, out);
     if (i->facts.resolved && remote->facts.resolved && (i->ended_site != NULL || i->recovered))
         gaps_note_remote_end(g, i, remote->ended_wall_ms);
-    VEC_EACH (&remote->sites, char *, site) {
-        /* Pages must list every affected site, even one that this node cannot reach. */
-        if (identity_name_valid(str_from(*site)))
-            incident_affect_site(g, i, str_from(*site), out);
-    }
+    incident_merge_sites(g, i, remote, out);
     changed = digest_records_merge(&i->digests, &remote->digests) || changes != 0;
     if (i->activity.may_lack_beginning && remote->facts.resolved && !remote->facts.shared.forced &&
         remote->ended_wall_ms > i->ended_wall_ms) {

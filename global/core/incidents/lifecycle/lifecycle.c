@@ -250,20 +250,51 @@ static void review_coverage(struct global *g, struct report *report, struct out 
     }
 }
 
-void incident_affect_site(struct global *g, struct incident *i, struct str site, struct out *out)
+static void note_new_site(struct global *g, struct incident *i, struct str site, struct out *out)
 {
     bool urgent = i->throttle.urgent;
 
-    if (incident_add_site(i, site)) {
-        if (system_alert_is_outage(i->system)) {
-            free(i->outage.joined_site);
-            i->outage.joined_site = xstrndup(site.p, site.n);
-            i->outage.joined_wall_ms = node_now(g).wall_ms;
-        }
-        incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
-        /* Unlike other timeline entries, a new site does not bypass the throttle. */
-        i->throttle.urgent = urgent;
-        incident_log(i, out, "joined");
+    if (system_alert_is_outage(i->system)) {
+        free(i->outage.joined_site);
+        i->outage.joined_site = xstrndup(site.p, site.n);
+        i->outage.joined_wall_ms = node_now(g).wall_ms;
+    }
+    incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
+    /* Unlike other timeline entries, a new site does not bypass the throttle. */
+    i->throttle.urgent = urgent;
+    incident_log(i, out, "joined");
+}
+
+void incident_affect_site(struct global *g, struct incident *i, struct str reporting,
+                          struct str site, struct out *out)
+{
+    size_t reporting_n = i->sites.n;
+
+    if (incident_add_sites(i, reporting, site))
+        note_new_site(g, i, site, out);
+    else if (i->sites.n > reporting_n)
+        incident_changed(g, i);
+}
+
+/* Pages must list every affected site, even one that this node cannot reach. */
+void incident_merge_sites(struct global *g, struct incident *i, const struct incident *remote,
+                          struct out *out)
+{
+    if (remote->has_alert_sites)
+        incident_separate_sites(i);
+    VEC_EACH (&remote->sites, char *const, name) {
+        struct str site = str_from(*name);
+
+        if (!identity_name_valid(site))
+            continue;
+        if (!remote->has_alert_sites)
+            incident_affect_site(g, i, site, site, out);
+        else if (site_list_add(&i->sites, site))
+            incident_changed(g, i);
+    }
+    VEC_EACH (&remote->alert_sites, char *const, name) {
+        if (identity_name_valid(str_from(*name)) && site_list_add(&i->alert_sites, str_from(*name)))
+            note_new_site(g, i, str_from(*name), out);
     }
 }
 
@@ -296,7 +327,7 @@ static void add_report(struct global *g, struct incident *i, struct report *repo
     urgency_add_alert(g, i, report);
     if (incident_has_ack(i))
         review_coverage(g, report, out);
-    incident_affect_site(g, i, report_site(report), out);
+    incident_affect_site(g, i, report_reporting_site(report), report_site(report), out);
 }
 
 void lifecycle_add_resolved(struct global *g, struct incident *i, struct report *report,
@@ -538,7 +569,8 @@ void lifecycle_join(struct global *g, struct report *report, struct out *out)
     /* Remove and re-add the report if it stays resolved by force, or if the incident has restarted
      * since the report joined, either under a reused generation number or without this alert. */
     if (report->incident == i &&
-        (stays_resolved || !incident_has_site(i, report_site(report)) || report->carried_over))
+        (stays_resolved || !incident_has_reporting_site(i, report_reporting_site(report)) ||
+         report->carried_over))
         incident_remove_report(report);
     old = report->incident;
     /* M1: a firing does not outlast its incident. */
@@ -744,6 +776,11 @@ void incident_on_report(struct global *g, struct report *report, enum report_cha
         return;
     if (incident_has_ack(report->incident))
         review_coverage(g, report, out);
+    /* R18: a change of reports_for or of `hubs` gives a firing alert another site. */
+    if (report->holds_open && (report->s.via_hub || report->incident->has_alert_sites) &&
+        !report->incident->facts.resolved)
+        incident_affect_site(g, report->incident, report_reporting_site(report),
+                             report_site(report), out);
     if (report->holds_open) {
         group_wait_note_report(g, report->incident, report);
         named_note_report(g, report->incident, report);
@@ -798,8 +835,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
         old->system->resolved = true;
     }
     /* Keep every site that people have already been notified of. */
-    for (size_t n = 0; n < old->sites.n; n++)
-        (void)incident_add_site(i, str_from(old->sites.v[n]));
+    incident_copy_sites(i, old);
     gaps_close(i, node_now(g).mono_ms);
     move_firing_reports(g, i, old, out);
     incident_merge_mirrors(g, i, out);

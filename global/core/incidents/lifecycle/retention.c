@@ -60,9 +60,7 @@ void incident_free(struct incident *i)
     facts_clear(&i->facts);
     digest_records_clear(&i->digests);
     VEC_CLEAR(&i->activity);
-    VEC_EACH (&i->sites, char *, s)
-        free(*s);
-    VEC_CLEAR(&i->sites);
+    incident_clear_sites(i);
     VEC_EACH (&i->known_as, char *, name)
         free(*name);
     VEC_CLEAR(&i->known_as);

@@ -246,7 +246,7 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
                     .pause_ms = i->pause_ms,
                     .gap_ended_ms = i->refired_mono_ms,
                     .reopened_ms = i->reopened_mono_ms},
-        .sites.affected = i->sites.n,
+        .sites.affected = incident_alert_sites(i)->n,
         .is_alarm = i->system != NULL,
         .policies = {policy_of(g, i, 0, ret->delays_ms[0]), policy_of(g, i, 1, ret->delays_ms[1])},
         .urgency = {.is_low = incident_is_low_urgency(g, i), .defer = defer, .calendar = ret},

@@ -8,6 +8,7 @@
 #include "global/core/cluster/replication/node_status.h"
 #include "global/core/cluster/sites/episodes.h"
 #include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/config/config.h"
 #include "global/core/incidents/record/grouping.h"
 #include "global/core/incidents/record/incident.h"
 #include "global/core/incidents/record/standing.h"
@@ -94,6 +95,40 @@ static bool is_duplicate(const struct report *report)
     return false;
 }
 
+static bool site_replaces(const struct site *site, const struct report *report)
+{
+    const struct stream *s;
+
+    if (site == NULL || site == report->stream->site)
+        return false;
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        const struct report *same = report_find(s, report->fp);
+
+        if (same == NULL || same->incident != report->incident ||
+            !labels_eq(same->s.labels, report->s.labels))
+            continue;
+        int order = compare_reports(same, report);
+
+        if (order < 0 || (order == 0 && strcmp(site->name, report->stream->site->name) < 0))
+            return true;
+    }
+    return false;
+}
+
+/* R18: while a site moves to its own edges, a hub reports the same alerts. */
+static bool is_duplicate_across_sites(const struct global *g, const struct report *report)
+{
+    const struct global_config *c = node_config(g);
+
+    if (!report->incident->has_alert_sites || report->incident->sites.n < 2)
+        return false;
+    for (size_t n = 0; n < c->hubs_n; n++) {
+        if (site_replaces(site_find(g, c->hubs[n].site), report))
+            return true;
+    }
+    return site_replaces(site_find(g, report_site(report)), report);
+}
+
 static void add_report(struct listed_reports *l, const struct report *report)
 {
     if (l->n < PAGE_ALERTS_MAX)
@@ -108,22 +143,14 @@ static void add_reports(struct listed_reports *l, const struct listed_reports *m
     l->total += more->total - more->n;
 }
 
-static int compare_site(const void *name, const void *entry)
-{
-    return strcmp(name, *(char *const *)entry);
-}
-
 /* `ranks` has one entry for each site of the incident, with a bit for each rank of its alerts. */
 static void mark_site(const struct incident *i, const struct report *report, unsigned bit,
                       unsigned *ranks)
 {
-    if (i->sites.n == 0)
-        return;
-    char **site =
-        bsearch(report->stream->site->name, i->sites.v, i->sites.n, sizeof(char *), compare_site);
+    size_t at;
 
-    if (site != NULL)
-        ranks[site - i->sites.v] |= bit;
+    if (site_list_find(incident_alert_sites(i), report_site(report), &at))
+        ranks[at] |= bit;
 }
 
 /* If a site has no reports, its alerts have resolved or moved to the next generation. */
@@ -137,19 +164,20 @@ static enum rank first_rank(const struct incident *i, unsigned ranks)
 static void list_sites(struct message_subject *s, const struct incident *i, const unsigned *ranks,
                        struct arena *a)
 {
-    struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+    const struct site_list *all = incident_alert_sites(i);
+    struct str *sites = ARENA_ARRAY(a, struct str, all->n + 1);
     /* An acknowledgement of only recovered sites must not seem to be about the other sites. */
     bool omits_recovered = s->named.n > 0 && s->unanswered.n == 0;
 
     for (enum rank rank = 0; rank < RANKS && (rank <= RANK_RESOLVED || s->sites_n == 0); rank++) {
-        for (size_t k = 0; k < i->sites.n; k++) {
+        for (size_t k = 0; k < all->n; k++) {
             if (first_rank(i, ranks[k]) != rank)
                 continue;
             if (omits_recovered && rank == RANK_RESOLVED && ranks[k] != 0 &&
                 !(ranks[k] & SITE_MAY_BE_FAILING))
                 s->recovered_sites_n++;
             else
-                sites[s->sites_n++] = arena_str(a, str_from(i->sites.v[k]));
+                sites[s->sites_n++] = arena_str(a, str_from(all->v[k]));
         }
     }
     s->sites = sites;
@@ -212,13 +240,14 @@ static struct unanswered_alerts split_unanswered(const struct incident *i,
                                                  struct listed_reports *by_rank,
                                                  unsigned *site_ranks, struct arena *a)
 {
-    struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+    const struct site_list *all = incident_alert_sites(i);
+    struct str *sites = ARENA_ARRAY(a, struct str, all->n + 1);
     struct unanswered_alerts ret = {.n = by_rank[RANK_UNANSWERED].total, .sites = sites};
 
-    for (size_t k = 0; k < i->sites.n; k++) {
+    for (size_t k = 0; k < all->n; k++) {
         if (first_rank(i, site_ranks[k]) != RANK_UNANSWERED)
             continue;
-        sites[ret.sites_n++] = arena_str(a, str_from(i->sites.v[k]));
+        sites[ret.sites_n++] = arena_str(a, str_from(all->v[k]));
         /* Without answered alerts, the site is left out like a suppressed one. */
         site_ranks[k] = (site_ranks[k] & BIT(RANK_ANSWERED)) | BIT(RANK_SUPPRESSED);
     }
@@ -231,7 +260,7 @@ struct message_subject message_subject_of(const struct global *g, const struct i
                                           const struct notice_page *page, struct arena *a)
 {
     struct listed_reports by_rank[RANKS] = {0};
-    unsigned *site_ranks = ARENA_ARRAY(a, unsigned, i->sites.n + 1);
+    unsigned *site_ranks = ARENA_ARRAY(a, unsigned, incident_alert_sites(i)->n + 1);
     struct message_subject s = {.new_since_wall_ms = INT64_MAX};
     bool is_for_new = str_starts(page->reason, STR("new_alerts"));
     const struct firing_set *before = is_for_new || begins_run(page) ? paged_before(i) : NULL;
@@ -241,7 +270,7 @@ struct message_subject message_subject_of(const struct global *g, const struct i
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         if (page->event == NOTICE_RESOLVED || !has_recovered(g, report))
             mark_site(i, report, SITE_MAY_BE_FAILING, site_ranks);
-        if (is_duplicate(report))
+        if (is_duplicate(report) || is_duplicate_across_sites(g, report))
             continue;
         enum rank rank = rank_of(report);
 

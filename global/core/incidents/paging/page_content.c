@@ -60,12 +60,13 @@ static struct notice_alert *only_alert(const struct incident *i, const struct no
 static struct notice_page *incident_details(const struct global *g, const struct incident *i,
                                             struct arena *a)
 {
-    struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
+    const struct site_list *affected = incident_alert_sites(i);
+    struct str *sites = ARENA_ARRAY(a, struct str, affected->n + 1);
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     unsigned severity = i->facts.resolved ? SEVERITY_NONE : incident_severity(g, i);
 
-    for (size_t k = 0; k < i->sites.n; k++)
-        sites[k] = arena_str(a, str_from(i->sites.v[k]));
+    for (size_t k = 0; k < affected->n; k++)
+        sites[k] = arena_str(a, str_from(affected->v[k]));
     *ret = (struct notice_page){
         .incident = arena_str(a, incident_id(i)),
         .detail = incident_detail(i, a),
@@ -74,7 +75,7 @@ static struct notice_page *incident_details(const struct global *g, const struct
         .ended_wall_ms = i->facts.resolved ? max_i64(i->resolved_wall_ms, i->opened_wall_ms) : 0,
         .generation = i->generation,
         .affected_sites = sites,
-        .affected_sites_n = i->sites.n,
+        .affected_sites_n = affected->n,
         .team = arena_str(a, str_from(i->facts.shared.team_name)),
         .severity = str_from(
             severity_name(severity != SEVERITY_NONE ? severity : i->facts.shared.severity_paged)),

@@ -60,6 +60,19 @@ const struct report *firing_index_next_steady(const struct incident *i, const st
     return next != NULL ? CONTAINER_OF(next, struct report, uncovered) : NULL;
 }
 
+const struct report *firing_index_next_alert_site(const struct incident *i,
+                                                  const struct report *after)
+{
+    size_t at;
+
+    if (after == NULL)
+        return TAILQ_FIRST(&i->holding);
+    if (i->has_alert_sites) /* A hub's reports are not sorted by the alerts' sites. */
+        return TAILQ_NEXT(after, holding_link);
+    at = site_index(i, after->stream->site) + 1;
+    return at < i->firing_sites.n ? i->firing_sites.v[at].report : NULL;
+}
+
 const struct report *firing_index_next_uncovered(const struct incident *i,
                                                  const struct report *after)
 {

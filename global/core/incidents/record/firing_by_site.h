@@ -20,6 +20,11 @@ const struct report *firing_index_next(const struct report *report);
  * sorted by group, so a group can occur again later. */
 const struct report *firing_index_next_group(const struct report *report);
 
+/* Iterates over at least one report of each site that the firing alerts are about. Pass NULL as
+ * `after` to start. */
+const struct report *firing_index_next_alert_site(const struct incident *i,
+                                                  const struct report *after);
+
 /* Iterates over the reports that hold the incident open and that no ack covers. Pass NULL as
  * `after` to start. The first report has fired steadily for the longest time. */
 const struct report *firing_index_next_uncovered(const struct incident *i,

@@ -16,7 +16,7 @@
 
 #define COMPONENT "incident"
 
-/* ---- state, severity and sites ---- */
+/* ---- state and severity ---- */
 
 const char *severity_name(unsigned severity)
 {
@@ -123,45 +123,6 @@ unsigned incident_severity_level(const struct global *g, const struct incident *
     return (unsigned)(severity + SEVERITY_RISE * max_i64(at_least / SEVERITY_RISE, most_rises(i)));
 }
 
-/* Returns whether the site is in the list. Sets *ret to its index, or to the index at which to
- * insert it. */
-static bool find_site(const struct incident *i, struct str site, size_t *ret)
-{
-    size_t low = 0, high = i->sites.n;
-
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-
-        if (str_cmp(str_from(i->sites.v[mid]), site) < 0)
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    *ret = low;
-    return low < i->sites.n && str_eq_c(site, i->sites.v[low]);
-}
-
-bool incident_has_site(const struct incident *i, struct str site)
-{
-    size_t at;
-
-    return find_site(i, site, &at);
-}
-
-bool incident_add_site(struct incident *i, struct str site)
-{
-    size_t at;
-
-    if (find_site(i, site, &at))
-        return false;
-    if (i->sites.n >= INCIDENT_SITES_MAX)
-        return false;
-    (void)VEC_PUSH(&i->sites);
-    memmove(&i->sites.v[at + 1], &i->sites.v[at], (i->sites.n - 1 - at) * sizeof(char *));
-    i->sites.v[at] = xstrndup(site.p, site.n);
-    return true;
-}
-
 void incident_log(const struct incident *i, struct out *out, const char *cause)
 {
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_INCIDENT,
@@ -172,7 +133,7 @@ void incident_log(const struct incident *i, struct out *out, const char *cause)
     OUT_LOG(out, LOG_INFO, COMPONENT, "incident changed", KV("incident", incident_id(i)),
             KV("change", cause), KV("title", str_from(i->title)),
             KV("team", str_from(i->facts.shared.team_name)), KV("generation", i->generation),
-            KV("sites", i->sites.n));
+            KV("sites", incident_alert_sites(i)->n));
 }
 
 void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *k)

@@ -44,11 +44,11 @@
 #include "global/core/incidents/record/gaps.h"
 #include "global/core/incidents/record/group_wait.h"
 #include "global/core/incidents/record/multisite_throttle.h"
+#include "global/core/incidents/record/site_lists.h"
 #include "global/core/incidents/record/standing.h"
 #include "global/core/incidents/record/timeline.h"
 
 #define INCIDENT_ID_N 24
-#define INCIDENT_SITES_MAX 4096
 #define INCIDENT_NAMES_MAX 64
 
 struct global;
@@ -120,17 +120,18 @@ struct incident {
     /* ---- incidents/record/archive.c ---- */
     struct archive_links archive;
 
-    /* ---- incidents/record/incident.c: affected sites and pointers into the configuration ---- */
+    /* ---- incidents/record/incident.c: pointers into the configuration ---- */
     /* The owning team in the current configuration. If `team_name` is not configured, this is the
      * team that owns the incident's alerts, or else root. */
     const struct team *team;
     const struct rule *rule; /* NULL if `rule_name` is not configured and no alert is firing. */
     /* The most urgent of the rules that match the alerts now, or NULL if there are no alerts. */
     const struct rule *urgency_rule;
-    struct {
-        char **v;
-        size_t n, cap;
-    } sites; /* Sorted names of all sites that have had a report in this generation. */
+
+    /* ---- incidents/record/site_lists.c ---- */
+    struct site_list sites;       /* The sites that have had a report in this generation. */
+    struct site_list alert_sites; /* Read it with incident_alert_sites. */
+    bool has_alert_sites;         /* A hub has reported an alert for another site. */
 
     /* ---- incidents/record/firing_by_site.c: the firing reports, indexed by site ---- */
     TAILQ_HEAD(, report) holding;   /* The reports that hold the incident open, grouped by site. */
@@ -270,9 +271,6 @@ unsigned incident_severity(const struct global *g, const struct incident *i);
 unsigned severity_of(struct str label);
 const char *severity_name(unsigned severity);
 
-bool incident_has_site(const struct incident *i, struct str site);
-/* Adds a site to the affected sites. Returns false if it is already listed or the list is full. */
-bool incident_add_site(struct incident *i, struct str site);
 /* Looks up the incident's team and rule by name in the current configuration, and updates `team`
  * and `rule`. */
 void incident_bind(struct global *g, struct incident *i);

@@ -124,7 +124,7 @@ size_t incident_left_count(const struct incident *i)
 
 static bool add_site(struct id_map *sites, const struct report *report)
 {
-    uint64_t id = str_hash(str_from(report->stream->site->name));
+    uint64_t id = str_hash(report_site(report));
 
     if (id_map_next(sites, id, NULL) != NULL)
         return false;
@@ -136,7 +136,7 @@ static bool add_site(struct id_map *sites, const struct report *report)
 size_t incident_unsuppressed_site_count(const struct incident *i)
 {
     struct id_map seen = {0};
-    size_t n = i->sites.n;
+    size_t n = incident_alert_sites(i)->n;
     const struct report *report;
 
     if (!i->standings.has_left_out)
@@ -147,7 +147,7 @@ size_t incident_unsuppressed_site_count(const struct incident *i)
     }
     TAILQ_FOREACH (report, &i->reports, incident_link) {
         if (report_is_left_out(report) && add_site(&seen, report))
-            n -= incident_has_site(i, report_site(report));
+            n -= incident_has_alert_site(i, report_site(report));
     }
     id_map_clear(&seen);
     return n;

@@ -621,7 +621,8 @@ struct str standby_describe_open_incidents(const struct global *g, const struct 
     size_t n = 0;
 
     for (const struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
-        if (i->facts.resolved || i->system != NULL || !incident_has_site(i, str_from(site->name)))
+        if (i->facts.resolved || i->system != NULL ||
+            !incident_has_reporting_site(i, str_from(site->name)))
             continue;
         if (n++ < OPEN_LISTED_MAX)
             text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,

@@ -128,8 +128,8 @@ static bool matches_search(const struct incident *i, const struct incident_query
         buf_add_str(text, parts[n]);
         buf_add_char(text, ' ');
     }
-    for (size_t n = 0; n < i->sites.n; n++) {
-        buf_add_str(text, str_from(i->sites.v[n]));
+    VEC_EACH (incident_alert_sites(i), char *const, site) {
+        buf_add_str(text, str_from(*site));
         buf_add_char(text, ' ');
     }
     return incident_sample_matches(&sample, q, text);
@@ -142,7 +142,7 @@ static bool matches(const struct global *g, const struct incident *i,
     if (i->facts.resolved && i->resolved_wall_ms < q->since_wall_ms)
         return false;
     return (q->team.n == 0 || matches_team(i, q)) &&
-           (q->site.n == 0 || incident_has_site(i, q->site)) &&
+           (q->site.n == 0 || incident_has_alert_site(i, q->site)) &&
            (!q->mine || involves_user(i, user)) &&
            (q->urgency.n == 0 ||
             str_eq_c(q->urgency, notice_urgency_name(incident_is_low_urgency(g, i)))) &&

@@ -67,11 +67,13 @@ static void put_table(struct json_writer *w, const char *key, const struct count
 static const char *group_name(const struct incident *i, struct str by,
                               const struct incident_query *q, size_t n)
 {
+    const struct site_list *sites = incident_alert_sites(i);
+
     if (!str_eq_c(by, "site"))
         return n > 0 ? NULL : str_eq_c(by, "team") ? i->facts.shared.team_name : i->title;
-    if (q->site.n > 0 || i->sites.n == 0)
+    if (q->site.n > 0 || sites->n == 0)
         return n > 0 ? NULL : q->site.n > 0 ? q->site.p : "";
-    return n < i->sites.n ? i->sites.v[n] : NULL;
+    return n < sites->n ? sites->v[n] : NULL;
 }
 
 static int most_urgent_first(const struct count *a, const struct count *b)
@@ -175,8 +177,8 @@ void incident_counts_get(struct global *g, const struct engine_request *r, struc
         suppressed = incident_suppressed(g, i);
         increment(&all, acknowledged, suppressed);
         increment(count_of(&teams, i->facts.shared.team_name, a), acknowledged, suppressed);
-        for (size_t n = 0; n < i->sites.n; n++)
-            increment(count_of(&sites, i->sites.v[n], a), acknowledged, suppressed);
+        VEC_EACH (incident_alert_sites(i), char *const, site)
+            increment(count_of(&sites, *site, a), acknowledged, suppressed);
     }
     json_begin(&w, &b);
     json_put_i64(&w, "v", 1);

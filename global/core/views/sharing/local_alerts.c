@@ -60,6 +60,7 @@ void local_walk_init(struct local_walk *w, const struct global *g, const struct 
         for (size_t k = 0; k < ARRAY_SIZE(host_labels); k++)
             add_key(w, host_key(report->s.labels, host_labels[k]));
         add_key(w, str_hash(report_site(report)));
+        add_key(w, str_hash(report_reporting_site(report)));
         report = TAILQ_NEXT(report, incident_link);
     }
 }
@@ -136,10 +137,10 @@ static void count_record(const struct global *g, const struct local_walk *w,
         overview_count_by(t, q, r->labels, &item);
 }
 
-static bool selects_site(const struct local_walk *w, const struct overview_query *q,
-                         const struct site *site)
+static bool selects_site(const struct global *g, const struct local_walk *w,
+                         const struct overview_query *q, const struct site *site)
 {
-    return site_may_match(site, &q->filter.labels) &&
+    return site_may_match(g, site, &q->filter.labels) &&
            (q->hosts_of.n == 0 || id_map_find(&w->hosts, str_hash(str_from(site->name))) != 0);
 }
 
@@ -153,7 +154,7 @@ bool local_alerts_count(const struct global *g, struct local_walk *w,
     struct site_union u;
     size_t n = 0;
 
-    for (; site != NULL && (n < w->sites_done || !selects_site(w, q, site)); n++)
+    for (; site != NULL && (n < w->sites_done || !selects_site(g, w, q, site)); n++)
         site = site_next(site);
     if (site == NULL)
         return true;
@@ -310,7 +311,7 @@ struct local_matches local_alerts_match(const struct global *g, const struct sil
     for (const struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         struct site_union u;
 
-        if (!site_may_match(site, &s->sets[0]))
+        if (!site_may_match(g, site, &s->sets[0]))
             continue;
         if (compared >= COMPARISONS_MAX) {
             m.incomplete = true;

@@ -84,14 +84,17 @@ static void begin_series(struct stream *s, const struct snapshot_part *p)
     s->snapshot->url = has_url ? xstrndup(p->url.p, p->url.n) : NULL;
 }
 
-static void apply_changes(const struct stream *s, const struct snapshot_part *p, struct arena *a)
+static void apply_changes(const struct global *g, const struct stream *s,
+                          const struct snapshot_part *p, struct arena *a)
 {
     for (size_t i = 0; i < p->removed_n; i++)
         edge_snapshot_remove(s->snapshot, p->removed[i]);
     for (size_t i = 0; i < p->records_n; i++) {
         struct snapshot_record r = p->records[i];
 
-        r.labels = labels_at_site(a, r.labels, str_from(s->site->name));
+        r.labels = labels_at_site(a, r.labels,
+                                  r.kind == SNAPSHOT_ALERT ? hub_site_of(g, s, r.labels, r.for_site)
+                                                           : str_from(s->site->name));
         edge_snapshot_put(s->snapshot, &r);
     }
 }
@@ -140,7 +143,7 @@ static void accept_part(struct global *g, const struct engine_request *r, const 
     struct edge_snapshot *snapshot = s->snapshot;
     const char *limit = NULL;
 
-    apply_changes(s, p, out_arena(out));
+    apply_changes(g, s, p, out_arena(out));
     node_modules(g)->snapshots->version += p->records_n + p->removed_n;
     if (p->records_n > 0 && exceeded_limit(g, snapshot) != NULL) {
         edge_snapshot_remove_inherited(snapshot);

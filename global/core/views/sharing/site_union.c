@@ -137,9 +137,15 @@ struct str edge_web_url(const struct stream *s)
                                                                     : s->standby_url);
 }
 
-bool site_may_match(const struct site *site, const struct matchers *m)
+bool site_name_may_match(struct str site, const struct matchers *m)
 {
-    const struct label l = {STR("site"), str_from(site->name)};
+    const struct label l = {STR("site"), site};
 
     return snapshot_labels_allowed(m, (struct labels){&l, 1});
+}
+
+bool site_may_match(const struct global *g, const struct site *site, const struct matchers *m)
+{
+    return site_is_hub(node_config(g), str_from(site->name)) ||
+           site_name_may_match(str_from(site->name), m);
 }

@@ -41,4 +41,6 @@ const char *sharing_state_name(enum sharing_state state);
 /* Returns the address of the edge's web interface, or "" if it is unknown. */
 struct str edge_web_url(const struct stream *s);
 /* Returns false if one of the matchers rejects the site's name as the `site` label. */
-bool site_may_match(const struct site *site, const struct matchers *m);
+bool site_name_may_match(struct str site, const struct matchers *m);
+/* Returns false if the matchers reject every alert that the site can report. */
+bool site_may_match(const struct global *g, const struct site *site, const struct matchers *m);

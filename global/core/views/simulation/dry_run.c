@@ -393,6 +393,7 @@ static int apply_rows(struct global *g, const struct batch_input *in, struct out
         if (JSON_GET(row, in->err, INTO_HEX("fp", &fp)) < 0 ||
             report_row_read(row, in->site, out_arena(out), &state, &limits, in->err) < 0)
             return -EINVAL;
+        hub_place_row(g, s, &state, out_arena(out));
         state.epoch = s->at.epoch;
         (void)report_apply(g, s, fp, &state, out);
     }

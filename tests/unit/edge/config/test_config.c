@@ -179,7 +179,8 @@ static void errors_include_line_numbers(void **state)
         {HEAD UPLINK "forward: {matchers: [x=a, 'x=~\"a|b\"', y=b, x!=b]}\n", ""},
         {HEAD UPLINK "forward: {matchers: ['x']}\nspooool: {}\n",
          "7: matchers: bad matcher format: x\n8: field spooool not found in the federation file; "
-         "valid fields: version, site, web_url, uplink, forward, share, spool, duty, receivers, "
+         "valid fields: version, site, reports_for, web_url, uplink, forward, share, spool, duty, "
+         "receivers, "
          "standby, "
          "fallback, peers, heartbeats, snitch, senders, covers\n"},
         {HEAD UPLINK "receivers: [{name: a}, {name: p, twilio_configs: [{}]}]\n"

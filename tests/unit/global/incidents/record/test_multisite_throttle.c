@@ -170,7 +170,7 @@ static void throttled_changes_survive_a_crash(void **state)
     fire_at(&w, SITES, "critical");
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
-    assert_true(incident_has_site(newest(&w), str_from(sites[SITES].name)));
+    assert_true(incident_has_reporting_site(newest(&w), str_from(sites[SITES].name)));
     for (size_t site = 0; site <= SITES; site++)
         grant(&w, peer_of(site), sites[site].uuid);
     advance(&w, THROTTLE_PUBLISH_MAX_MS);

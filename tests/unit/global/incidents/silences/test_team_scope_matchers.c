@@ -128,12 +128,14 @@ static void send_to(struct at_site *to, struct str site, const struct matchers *
 {
     to->n = 0;
     for (size_t i = 0; i < n; i++) {
+        struct silence_copy_sets copies;
         struct err err;
-        bool any;
 
-        assert_int_equal(silence_matchers_for_site(&sets[i], site, a, &to->v[to->n], &any, &err),
-                         0);
-        to->n += any;
+        assert_int_equal(
+            silence_copy_translate(&sets[i], site, &(struct hub_sites){0}, a, &copies, &err), 0);
+        assert_int_equal(copies.second.n, 0);
+        if (copies.first.n > 0)
+            to->v[to->n++] = copies.first;
     }
 }
 
