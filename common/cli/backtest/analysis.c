@@ -56,7 +56,7 @@ static void watch_alert(struct analysis *a, uint32_t index)
     struct str site = backtest_site_name(b, alert->site);
     struct str name = labels_get(alert->labels, STR("alertname"));
     struct arena *scratch CLEARED_ARENA = arena_new(0);
-    struct labels labels = labels_at_site(scratch, alert->labels, site);
+    struct labels labels = labels_at_site(scratch, alert->labels, backtest_alert_site(b, alert));
     struct buf cause CLEARED = BUF_EMPTY;
 
     w->fp = fingerprint_at_edge(alert->labels, scratch);

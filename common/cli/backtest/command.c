@@ -149,12 +149,12 @@ static int read_and_run(const struct cli_args *a, struct backtest *b, const stru
 {
     struct str zone = b->global->time_zone;
     struct analysis *analysis;
-    int rc =
-        backtest_input_read(a, zone.n > 0 ? arena_str(cli_arena(), zone).p : "UTC", &b->trace, err);
+    int rc = backtest_input_read(a, zone.n > 0 ? arena_str(cli_arena(), zone).p : "UTC",
+                                 backtest_is_hub(b), &b->trace, err);
 
     if (rc < 0)
         return rc;
-    b->likely_site_label = backtest_find_site_label(&b->trace);
+    b->likely_site_label = backtest_is_hub(b) ? NULL : backtest_find_site_label(&b->trace);
     analysis = analysis_new(b);
     rc = backtest_run(b, analysis, err);
     if (rc == 0)

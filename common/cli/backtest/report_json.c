@@ -23,10 +23,10 @@ static void put_totals(struct json_writer *w, const struct analysis *a)
     VEC_EACH (&a->lists[LIST_LATE], struct finding *, f)
         late += (*f)->firings;
     json_key_object(w, "totals");
-    JSON_PUT(w, KV("sites", t->sites.n), KV("alerts", t->alerts.n), KV("firings", t->firings.n),
-             KV("lasting_firings", a->lasting_firings), KV("unpaged_firings", unpaged),
-             KV("unforwarded_firings", unforwarded), KV("late_firings", late),
-             KV("forwarded_firings", a->forwarded_firings),
+    JSON_PUT(w, KV("sites", backtest_count_sites(a->backtest)), KV("alerts", t->alerts.n),
+             KV("firings", t->firings.n), KV("lasting_firings", a->lasting_firings),
+             KV("unpaged_firings", unpaged), KV("unforwarded_firings", unforwarded),
+             KV("late_firings", late), KV("forwarded_firings", a->forwarded_firings),
              KV("nonpaging_firings", a->nonpaging_firings), KV("missed_firings", missed));
     put_tally(w, &a->total);
     json_close_object(w);
@@ -41,7 +41,7 @@ static void put_examples(struct json_writer *w, const struct backtest *b, const 
         const struct trace_alert *alert = &b->trace.alerts.v[e->firing->alert];
 
         json_open_object(w);
-        JSON_PUT(w, KV("site", backtest_site_name(b, alert->site)),
+        JSON_PUT(w, KV("site", backtest_alert_site(b, alert)),
                  KV_TIME("start", e->firing->start_wall_ms), KV("seconds", e->ms / MS_PER_S));
         labels_put_json(w, "labels", alert->labels);
         json_close_object(w);

@@ -1,6 +1,7 @@
 #include "common/base/vec.h"
 #include "common/cli/backtest/report.h"
 #include "common/cli/lib/time_args.h"
+#include "common/core/model/central_layout.h"
 #include "global/core/views/report/wake_ups.h"
 
 #define STATED_GAPS_MAX 10
@@ -40,6 +41,24 @@ static void hint_at_routes(struct json_writer *w, const struct analysis *a)
                     "same alerts, add --follow-routes.");
 }
 
+/* The input does not show whether the sites share an Alertmanager cluster. */
+static void hint_at_hub(struct json_writer *w, const struct backtest *b)
+{
+    struct central_layout layout = {0};
+    struct str hub = b->federation_path != NULL ? b->edge->federation->site : STR("central");
+
+    VEC_EACH (&b->trace.alerts, const struct trace_alert, alert) {
+        for (size_t i = 0; i < CENTRAL_LABELS; i++)
+            central_layout_add(&layout, i, labels_get(alert->labels, central_labels[i]),
+                               cli_arena());
+    }
+    if (central_layout_label(&layout) < CENTRAL_LABELS)
+        add_note(
+            w,
+            cli_text("If one Alertmanager cluster receives the alerts of all your sites, " STR_FMT,
+                     STR_ARG(central_layout_settings(&layout, hub, cli_arena()))));
+}
+
 void backtest_put_hints(struct json_writer *w, const struct analysis *a)
 {
     const struct backtest *b = a->backtest;
@@ -57,6 +76,8 @@ void backtest_put_hints(struct json_writer *w, const struct analysis *a)
                                  cli_timestamp(a->skipped_wall_ms[i])));
     }
     hint_at_routes(w, a);
+    if (!backtest_is_hub(b))
+        hint_at_hub(w, b);
     json_close_array(w);
 }
 

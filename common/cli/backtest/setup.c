@@ -1,11 +1,14 @@
 #include "common/cli/backtest/setup.h"
 
 #include "common/base/hash.h"
+#include "common/base/id_map.h"
+#include "common/base/vec.h"
 #include "common/cli/lib/text_input.h"
 #include "common/cli/lib/time_args.h"
 #include "common/cli/simulate/load.h"
 #include "common/daemon/daemon.h"
 #include "common/io/sys/zoneinfo.h"
+#include "global/core/cluster/sites/hubs.h"
 
 #define DEFAULT_SITE "default"
 
@@ -104,6 +107,36 @@ struct str backtest_site_name(const struct backtest *b, uint32_t site)
     bool input_has_sites = b->trace.sites.n > 1 || !str_eq_c(name, DEFAULT_SITE);
 
     return input_has_sites ? name : b->edge->federation->site;
+}
+
+bool backtest_is_hub(const struct backtest *b)
+{
+    return b->edge->federation->reports_for.sites_n > 0;
+}
+
+struct str backtest_alert_site(const struct backtest *b, const struct trace_alert *alert)
+{
+    struct str own = backtest_site_name(b, alert->site);
+    struct str listed = hub_sites_of_alert(&b->edge->federation->reports_for, alert->labels);
+
+    if (listed.n == 0 || (b->global_path != NULL && !hub_permits(b->global, own, listed)))
+        return own;
+    return listed;
+}
+
+size_t backtest_count_sites(const struct backtest *b)
+{
+    struct id_map seen = {0};
+    size_t n = 0;
+
+    VEC_EACH (&b->trace.alerts, const struct trace_alert, alert) {
+        uint64_t id = str_hash(backtest_alert_site(b, alert));
+
+        if (id_map_find(&seen, id) == 0)
+            id_map_add(&seen, id, ++n);
+    }
+    id_map_clear(&seen);
+    return n;
 }
 
 uint64_t backtest_alert_key(struct str site, uint64_t fp)

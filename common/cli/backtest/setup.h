@@ -25,6 +25,10 @@ struct backtest {
 /* Loads the files, but none of their secrets, certificates or templates. On failure, appends the
  * errors and returns false. */
 bool backtest_load_configs(struct backtest *b, struct buf *errors);
+bool backtest_is_hub(const struct backtest *b);
+/* Returns the site that the alert is about. At a hub, it differs from backtest_site_name. */
+struct str backtest_alert_site(const struct backtest *b, const struct trace_alert *alert);
+size_t backtest_count_sites(const struct backtest *b);
 /* Makes tocsin page for the alerts of today's pagers, instead of the federation file's selection.
  */
 void backtest_follow_routes(struct backtest *b);

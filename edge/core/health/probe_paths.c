@@ -43,6 +43,7 @@ struct survey {
 /* The search for an example that belongs to the team and is forwarded. */
 struct search {
     const struct probed_team *team;
+    struct str listed_site; /* The hub's site that the team owns, or "" if it can own the hub. */
     struct labels example;
     bool is_found;
     bool is_uncertain; /* Alerts with other labels than the examples may be forwarded. */
@@ -52,7 +53,9 @@ struct search {
 
 static struct labels with_site(const struct survey *v, struct labels l, struct arena *a)
 {
-    return labels_with(a, l, STR("site"), v->config->federation->site);
+    struct str listed = hub_sites_of_alert(&v->config->federation->reports_for, l);
+
+    return labels_with(a, l, STR("site"), listed.n > 0 ? listed : v->config->federation->site);
 }
 
 static bool is_owner(struct survey *v, const struct probed_team *team, struct labels l)
@@ -227,6 +230,10 @@ static struct labels typical_for(struct survey *v, struct search *s)
 {
     struct labels l = labels_of_any_alert((struct labels){0}, v->scratch);
 
+    if (s->listed_site.n > 0) {
+        l = labels_with(v->scratch, l, v->config->federation->reports_for.label, s->listed_site);
+        l = with_site(v, l, v->scratch);
+    }
     (void)satisfy(s, &s->team->owns, &l, v->scratch);
     LABELS_EACH (&v->typical, it) {
         struct labels more = labels_with(v->scratch, l, it->name, it->value);
@@ -410,6 +417,20 @@ static void check_silences(struct survey *v, const struct matchers *owns, struct
 
 /* ---- the report ---- */
 
+/* Returns false if the team can own no alert of this edge. */
+static bool choose_site(struct survey *v, struct search *s)
+{
+    const struct federation_config *f = v->config->federation;
+
+    if (allows(&s->team->owns, STR("site"), f->site))
+        return true;
+    for (size_t i = 0; i < f->reports_for.sites_n && s->listed_site.n == 0; i++, v->work++) {
+        if (allows(&s->team->owns, STR("site"), f->reports_for.sites[i]))
+            s->listed_site = f->reports_for.sites[i];
+    }
+    return s->listed_site.n > 0;
+}
+
 static struct team_path follow(struct survey *v, const struct probed_team *team)
 {
     const struct federation_config *f = v->config->federation;
@@ -417,7 +438,7 @@ static struct team_path follow(struct survey *v, const struct probed_team *team)
     struct search s = {.team = team};
     struct route_list routes;
 
-    if (!allows(&team->owns, STR("site"), f->site))
+    if (!choose_site(v, &s))
         return p;
     p.state = find_example(v, &s);
     p.labels = s.example;

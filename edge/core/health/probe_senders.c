@@ -2,9 +2,11 @@
 
 #include "common/base/utf8.h"
 #include "common/core/alerts/alert_table.h"
+#include "common/core/model/central_layout.h"
 #include "common/core/model/site_label.h"
 #include "common/core/monitoring/findings.h"
 #include "common/core/monitoring/post_sample.h"
+#include "common/core/sharing/snapshot.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/node/node.h"
 
@@ -114,14 +116,39 @@ static void check_unlisted_site(const struct federation_config *c, const struct 
                      STR_ARG(str_sub(value, 0, utf8_truncated_length(value, VALUE_SHOWN_MAX))));
 }
 
-static void check_site_label(const struct edge *e, const struct alert *a, struct findings *f)
+static void check_site_label(const struct edge *e, const struct alert *a,
+                             struct central_layout *layout, struct findings *f)
 {
     const struct federation_config *c = edge_config(e)->federation;
 
-    if (c->reports_for.sites_n > 0)
+    if (c->reports_for.sites_n > 0) {
         check_unlisted_site(c, a, f);
-    else if (f->counts[CHECK_SENDERS][CHECK_OK] == 0)
+        return;
+    }
+    if (f->counts[CHECK_SENDERS][CHECK_OK] == 0)
         check_own_site_label(a, c->site, f);
+    /* If every Prometheus sends to two sites, each of them forwards only its own alerts. */
+    for (size_t i = 0; i < CENTRAL_LABELS; i++) {
+        const struct label l = {central_labels[i], alert_label(a, central_labels[i])};
+
+        if (snapshot_labels_allowed(&c->forward, (struct labels){&l, 1}))
+            central_layout_add(layout, i, l.value, f->arena);
+    }
+}
+
+static void check_layout(const struct central_layout *layout, struct str site, struct findings *f)
+{
+    size_t label = central_layout_label(layout);
+
+    if (label == CENTRAL_LABELS)
+        return;
+    findings_add(f, CHECK_SENDERS, CHECK_OK,
+                 arena_fmt(f->arena, "If they are datacenters, " STR_FMT,
+                           STR_ARG(central_layout_settings(layout, site, f->arena)))
+                     .p,
+                 "Site " STR_FMT " receives alerts with several values of the label " STR_FMT
+                 ", which all page as its own.",
+                 STR_ARG(site), STR_ARG(central_labels[label]));
 }
 
 static void check_confused_replicas(const struct edge *e, struct str site, struct now now,
@@ -183,6 +210,7 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
     bool has_posts = alerts_stats(edge_alerts(e)).count > SCANNED_MAX;
     int64_t repeated_ms = TIME_NEVER;
     struct copies copies = {.n = 0};
+    struct central_layout layout = {0};
     struct post_sample sample = sample_posts(e, now, f->arena);
     struct alert *a;
 
@@ -194,13 +222,14 @@ void probe_check_senders(const struct edge *e, struct now now, struct findings *
         if (!a->firing)
             continue;
         check_replica_label(&copies, e, a, now, f);
-        check_site_label(e, a, f);
+        check_site_label(e, a, &layout, f);
         if (!is_repeated_here(a))
             continue;
         check_vmalert(a, site, f);
         if (a->has_reports)
             repeated_ms = min_i64(repeated_ms, now.mono_ms - a->changed_state_mono_ms);
     }
+    check_layout(&layout, site, f);
     /* An alert that was restored at startup is older than it seems. */
     if (repeated_ms < now.mono_ms - edge_started_at(e).mono_ms)
         json_put_i64(w, "repeated_ms", repeated_ms);

@@ -5,6 +5,7 @@ import pty
 import random
 
 import pytest
+import yaml
 from backtest_data import FEDERATION, GLOBAL, HOUR, INHIBITION, OFFICE_HOURS, PATIENT, RECEIVERS, ROOT, ROUTE, firing, pages, policy, rows
 
 
@@ -132,6 +133,18 @@ def test_another_site_label_is_suggested_and_explains_an_inhibition(backtest):
     merged, separate = (backtest(firings, *flags, alertmanager=routes) for flags in ([], ["--site-label=datacenter"]))
     assert "--site-label=datacenter" in merged["hints"][0] and "differ in the label datacenter" in merged["unpaged"][0]["cause"]
     assert separate["unpaged"] == [] and "--site-label" not in str(separate["hints"])
+
+
+@pytest.mark.parametrize("label", ["site", "datacenter"])
+def test_a_central_layout_is_recognized_and_its_settings_work(backtest, label):
+    firings = [firing(0, HOUR, alertname="NodeDown", **{label: "lon1"}), firing(60, 900, **{label: "ams1"})]
+    hint = backtest(firings, federation=FEDERATION, alertmanager=ROUTE)["hints"][-1]
+    hubs, reports_for = hint.split('"')[1::2]
+    assert reports_for == f"reports_for: {{label: {label}, sites: [ams1, lon1]}}"
+    report = backtest(firings, federation=FEDERATION | yaml.safe_load(reports_for), config=yaml.safe_load(hubs),
+                      alertmanager=f"{ROUTE}inhibit_rules: [{json.dumps(INHIBITION | {'equal': ['instance']})}]")
+    assert report["totals"]["sites"] == 2 and "reports_for" not in str(report["hints"])
+    assert [(f["kind"], f["examples"][0]["site"]) for f in report["unpaged"]] == [("inhibited", "ams1")]
 
 
 @pytest.mark.parametrize(("window", "count"), [("5m", 2), ("20m", 1)])

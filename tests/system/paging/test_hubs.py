@@ -35,6 +35,7 @@ def test_any_other_value_pages_as_the_hub(c, value):
 def test_status_names_the_unlisted_and_the_forbidden_value(c):
     c.fire(c.alert("Typo", "typo", "warning"))
     text = str(c.ask("g1", "/api/v1/status")[1])
+    assert "forwarded for 4 teams" in text  # This includes the team that owns only alerts of ams1.
     assert f'{c.label}="typo", which reports_for does not list' in text and "not permitted to report for forbidden" in text
 
 
@@ -72,7 +73,9 @@ def test_a_reload_moves_firing_alerts_and_translates_windows_again(tmp_path):
         c.window(site="fra1")
         c.fire(c.alert("Down", "ams1", instance="a"), c.alert("Down", "", instance="own"))
         wait_for("the window", PATIENCE_S, lambda: c.muted_at() == ["a", "own"])
-        for c.hub_settings, muted in [(settings, ["own"]), ({}, ["a", "own"]), (settings, ["own"])]:
+        c.fire(c.alert("Watchdog", "lon1", "none", instance="w"))
+        assert "reports_for: {label: datacenter, sites: [ams1, lon1]}" in str(c.ask("g1", "/api/v1/status")[1])
+        for c.hub_settings, muted in [(settings, ["own"]), ({}, ["a", "own", "w"]), (settings, ["own"])]:
             c.reload_hub()
             assert c.muted_at() == muted
             assert c.paged("Down")[0][0] == "root" and "ams1" in c.incident("Down")["affected_sites"]

@@ -208,7 +208,7 @@ static int add_firing(struct reader *r, const struct csv_row *row, struct labels
     labels = input_apply_options(r->options, r->row_arena, labels, &site);
     if (labels.n == 0)
         return err_set(err, -EINVAL, "the alert has no labels");
-    if (r->is_saved && r->options->site_label == NULL)
+    if (r->is_saved && r->options->site_label == NULL && !r->options->is_hub)
         site = csv_cell(row, r->site);
     if (!r->is_saved && labels_get(labels, STR("severity")).n == 0) {
         labels = labels_with(r->row_arena, labels, STR("severity"), STR("critical"));

@@ -211,7 +211,7 @@ static int check_labels(struct trace *t, const struct input_options *o, struct e
 
     if (!has_sites(t) && o->site_label != NULL && !has_label(t, o->site_label))
         return err_set(err, -EINVAL, "--site-label: no alert has the label \"%s\"", o->site_label);
-    if (!has_sites(t))
+    if (!has_sites(t) && !o->is_hub)
         trace_add_note(t, "All alerts belong to one site. If you have several, use --site-label.");
     note_missing_sites(t);
     for (size_t i = 0; i < ARRAY_SIZE(replica_labels); i++) {
@@ -253,10 +253,10 @@ static int save(const struct trace *t, const char *path, struct err *err)
     return file_write_atomic(path, buf_str(&text), 0644, err) < 0 ? err_wrap(err, "--save") : 0;
 }
 
-int backtest_input_read(const struct cli_args *a, const char *zone, struct trace *ret,
+int backtest_input_read(const struct cli_args *a, const char *zone, bool is_hub, struct trace *ret,
                         struct err *err)
 {
-    struct input_options o = {.zone = zone, .now_wall_ms = clock_wall_ms()};
+    struct input_options o = {.zone = zone, .now_wall_ms = clock_wall_ms(), .is_hub = is_hub};
     const char *save_path = cli_get(a, "save");
     bool is_file = a->args_n == 1 && !is_url(a->args[0]);
 

@@ -10,8 +10,8 @@ extern const struct cli_option backtest_input_options[BACKTEST_INPUT_OPTIONS_N];
 /* The arguments are the URLs of servers, or one CSV file. `zone` is for times that have none, and
  * NULL means the local time zone. Also writes the file of --save. A trace without firings is an
  * error. Clear *ret afterward, even on failure. */
-MUST_CHECK int backtest_input_read(const struct cli_args *a, const char *zone, struct trace *ret,
-                                   struct err *err);
+MUST_CHECK int backtest_input_read(const struct cli_args *a, const char *zone, bool is_hub,
+                                   struct trace *ret, struct err *err);
 /* Checks that the file of an option can be replaced without harm. */
 MUST_CHECK int backtest_check_output_path(const struct cli_args *a, const char *flag,
                                           struct err *err);

@@ -16,7 +16,10 @@ struct labels input_apply_options(const struct input_options *o, struct arena *a
                                   struct str *ret_site)
 {
     l = input_add_defaults(a, l, o->default_labels);
-    *ret_site = labels_get(l, str_from(o->site_label != NULL ? o->site_label : "site"));
+    if (o->site_label != NULL)
+        *ret_site = labels_get(l, str_from(o->site_label));
+    else
+        *ret_site = o->is_hub ? STR_EMPTY : labels_get(l, STR("site"));
     for (size_t i = 0; i < o->dropped_labels_n; i++)
         l = labels_with(a, l, str_from(o->dropped_labels[i]), STR_EMPTY);
     return l;

@@ -7,7 +7,8 @@ struct input_options {
     int64_t now_wall_ms;
     int64_t since_wall_ms, until_wall_ms, start_wall_ms; /* 0 if not given. */
     const char *zone;                                    /* NULL for the local time zone. */
-    const char *site_label;                              /* NULL if not given. */
+    bool is_hub;            /* One edge receives all alerts, unless site_label is given. */
+    const char *site_label; /* NULL if not given. */
     struct labels default_labels;
     const char *const *dropped_labels;
     size_t dropped_labels_n;
