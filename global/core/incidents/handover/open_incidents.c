@@ -8,7 +8,6 @@
 #include "global/core/cluster/node/node.h"
 #include "global/core/config/display_name.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/incidents/causes/survivors.h"
 #include "global/core/incidents/handover/answered_alerts.h"
 #include "global/core/incidents/paging/ack_links.h"
 #include "global/core/incidents/paging/message_subject.h"
@@ -31,11 +30,19 @@ static bool is_more_urgent(const struct listed_incident *a, const struct listed_
     return a->answered != b->answered ? b->answered : a->in_outage && !b->in_outage;
 }
 
+static bool is_in_outage(const struct incident *i)
+{
+    VEC_EACH (&i->facts.actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_CAUSE))
+            return true;
+    }
+    return attachment_snooze(&i->facts) != NULL;
+}
+
 void open_incidents_add(const struct global *g, struct open_incidents *o, const struct incident *i)
 {
-    struct listed_incident new = {
-        i, incident_severity(g, i), incident_acked(i) || i->facts.resolved,
-        attachment_snooze(&i->facts) != NULL || outage_start_wall_ms(g, i) != 0};
+    struct listed_incident new = {i, incident_severity(g, i),
+                                  incident_acked(i) || i->facts.resolved, is_in_outage(i)};
     size_t at = o->listed_n;
 
     o->only_team = o->n == 0 || o->only_team == i->team ? i->team : NULL;
