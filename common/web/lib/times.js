@@ -6,6 +6,7 @@ import { element } from "./page.js";
 
 /** @type {Intl.DateTimeFormatOptions} */
 const DAY = { weekday: "short", ...DATE };
+const HALF_YEAR_MS = 182 * 86_400_000; // A reader takes a date without a year for the nearest one.
 
 /**
  * @param {Date} date
@@ -13,7 +14,8 @@ const DAY = { weekday: "short", ...DATE };
  * @returns {string}
  */
 function clock(date, now) {
-  return formatDate(date, date.toDateString() === now.toDateString() ? TIME : { ...DAY, ...TIME });
+  if (date.toDateString() === now.toDateString()) return formatDate(date, TIME);
+  return formatDate(date, { ...DAY, ...TIME, ...(Math.abs(date.getTime() - now.getTime()) > HALF_YEAR_MS ? { year: "numeric" } : {}) });
 }
 
 /**

@@ -94,7 +94,7 @@ def test_a_warning_of_the_dark_site_has_its_runbook(screen):
 
 
 def test_a_silenced_alert_of_the_dark_site_names_the_author_and_the_reason(screen):
-    assert "Replacing a power strip" in search(screen, "web1 lon1", "silenced at its site by frank")
+    assert "1 Jan 2100 00:00 UTC: Replacing a power strip" in search(screen, "web1 lon1", "silenced at its site by frank")
 
 
 def test_one_click_lists_a_teams_alerts(screen):
@@ -112,7 +112,8 @@ def test_links_and_texts_stay_harmless(screen):
 
 def test_the_site_and_the_team_have_fixed_columns_and_other_labels_are_folded(screen):
     for column in (".site-column", ".team-column", "#alerts .age"):
-        lefts = screen.run("return [...document.querySelectorAll(arguments[0])].map(e => Math.round(e.getBoundingClientRect().left))", column)
+        lefts = screen.run("return [...document.querySelectorAll(arguments[0])].map(e => Math.round(e.getBoundingClientRect().left))",
+                           column)
         assert len(set(lefts[:8])) == 1, column
     search(screen, "fra1 FanSlow", "3 alerts, 3 active")
     assert 'job="node"' not in texts(screen, ".chip")
