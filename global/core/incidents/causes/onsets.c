@@ -14,11 +14,15 @@ static int64_t arrived_wall_ms(const struct global *g, const struct report *repo
     return node_now(g).wall_ms - (node_now(g).mono_ms - report->firing.began_mono_ms);
 }
 
+static bool was_old_on_arrival(const struct global *g, const struct report *report)
+{
+    return report_start_wall_ms(report) < arrived_wall_ms(g, report) - OUTAGE_OLD_MS;
+}
+
 int64_t report_began_wall_ms(const struct global *g, const struct report *report)
 {
-    int64_t arrived_ms = arrived_wall_ms(g, report), starts_ms = report_start_wall_ms(report);
-
-    return starts_ms < arrived_ms - OUTAGE_OLD_MS ? starts_ms : arrived_ms;
+    return was_old_on_arrival(g, report) ? report_start_wall_ms(report)
+                                         : arrived_wall_ms(g, report);
 }
 
 static int by_site_and_time(const void *left, const void *right)
@@ -71,8 +75,7 @@ static bool find_first_page(const struct global *g, const struct report *report,
         o->wall_ms = max_i64(o->wall_ms, report->suppression.ended_wall_ms);
     o->paged_wall_ms = is_known ? messages->v[n].sent_wall_ms : o->wall_ms;
     /* R13: an alert that was answered before its first page is no news when that page is sent. */
-    if (has_answer_between(report->incident, max_i64(o->wall_ms, arrived_wall_ms(g, report)),
-                           o->paged_wall_ms))
+    if (has_answer_between(report->incident, o->wall_ms, o->paged_wall_ms))
         o->paged_wall_ms = o->wall_ms;
     return true;
 }
@@ -89,8 +92,11 @@ static void add_paged(const struct global *g, struct incident *i, int64_t oldest
                           .incident = i,
                           .reporting_site = report_reporting_site(report)};
 
-        if (report_was_always_left_out(report) ||
-            (report->suppression.ended_wall_ms == 0 && onsets_end_with(all, &o)))
+        if (report_was_always_left_out(report))
+            continue;
+        /* R13: standing alerts often share a startsAt, such as that of Prometheus' last restart. */
+        if (report->suppression.ended_wall_ms == 0 &&
+            (was_old_on_arrival(g, report) || onsets_end_with(all, &o)))
             continue;
         if (find_first_page(g, report, &o) && o.paged_wall_ms >= oldest_wall_ms &&
             !onsets_end_with(all, &o))

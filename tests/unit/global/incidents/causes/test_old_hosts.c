@@ -274,7 +274,7 @@ static void standing_alerts_raise_no_alarm_when_they_first_arrive(void **state U
                                            .team = teams[n],
                                            .fp = n + 1,
                                            .episode = last_row + 1,
-                                           .starts_ms = w.now.wall_ms - (2 + (int64_t)n) * MS_PER_H,
+                                           .starts_ms = w.now.wall_ms - 2 * MS_PER_H,
                                            .first_seen_ms = w.now.wall_ms};
         send_host(&w, n + 1);
     }

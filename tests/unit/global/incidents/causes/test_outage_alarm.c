@@ -60,7 +60,8 @@ static void only_urgent_alerts_at_one_site_and_time_count(void **state UNUSED)
     fire(&w, OTHER_HOST, "Low", "app");
     (void)web(&w, "POST", "/api/v1/incidents", "", "{\"title\":\"Manual\",\"team\":\"app\"}");
     grant(&w, ams_e1, UUID_B);
-    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .name = "Elsewhere", .team = "app");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .name = "Elsewhere", .team = "app",
+               .starts_ms = w.now.wall_ms);
     run(&w, 20);
     assert_int_equal(sent(&w, "//app/", PAGE), 3);
     assert_int_equal(sent(&w, "//root/", ""), 0);
@@ -78,9 +79,12 @@ static void run_both_sites(struct world *w, int seconds)
 
 static void fail_ams1(struct world *w)
 {
-    SEND_ALERT(w, ams_e1, UUID_B, .seq = 1, .fp = 1, .name = "Router", .team = "net");
-    SEND_ALERT(w, ams_e1, UUID_B, .seq = 2, .fp = 2, .name = "Cache", .team = "db");
-    SEND_ALERT(w, ams_e1, UUID_B, .seq = 3, .fp = 3, .name = "Queue", .team = "app");
+    SEND_ALERT(w, ams_e1, UUID_B, .seq = 1, .fp = 1, .name = "Router", .team = "net",
+               .starts_ms = w->now.wall_ms);
+    SEND_ALERT(w, ams_e1, UUID_B, .seq = 2, .fp = 2, .name = "Cache", .team = "db",
+               .starts_ms = w->now.wall_ms);
+    SEND_ALERT(w, ams_e1, UUID_B, .seq = 3, .fp = 3, .name = "Queue", .team = "app",
+               .starts_ms = w->now.wall_ms);
 }
 
 static void fail_fra1_again(struct world *w)
@@ -215,9 +219,12 @@ static void two_nodes_page_once_for_a_new_site(void **state UNUSED)
 {
     struct cluster_pair *p = pair_new(WITH_ALARM TWO_NODES, NULL);
 
-    PAIR_SEND_ALERT(p, .seq = 1, .fp = 1, .name = "Switch", .team = "net");
-    PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .name = "Database", .team = "db");
-    PAIR_SEND_ALERT(p, .seq = 3, .fp = 3, .name = "Shop", .team = "web");
+    PAIR_SEND_ALERT(p, .seq = 1, .fp = 1, .name = "Switch", .team = "net",
+                    .starts_ms = p->v[0].now.wall_ms);
+    PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .name = "Database", .team = "db",
+                    .starts_ms = p->v[0].now.wall_ms);
+    PAIR_SEND_ALERT(p, .seq = 3, .fp = 3, .name = "Shop", .team = "web",
+                    .starts_ms = p->v[0].now.wall_ms);
     assert_int_equal(run_pair(p, 40), 1);
     (void)act(&p->v[0], ALARM, "ack", "");
     fail_ams1(&p->v[0]);
