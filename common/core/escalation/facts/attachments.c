@@ -46,16 +46,24 @@ bool is_attached_to(const struct incident_facts *f, const char *cause)
     return d != NULL && strcmp(d->name, cause) == 0;
 }
 
+const struct incident_action *latest_attachment(const struct incident_facts *f)
+{
+    const struct incident_action *latest = NULL;
+
+    VEC_EACH (&f->actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_ATTACHED))
+            latest = d;
+    }
+    return latest;
+}
+
 const char *latest_cause_id(const struct incident_facts *f)
 {
     const struct incident_action *latest = attachment_of(f);
 
     if (latest != NULL)
         return latest->name;
-    VEC_EACH (&f->actions, const struct incident_action, d) {
-        if (action_is(d, ACTION_ATTACHED))
-            latest = d;
-    }
+    latest = latest_attachment(f);
     if (latest == NULL)
         return NULL;
     VEC_EACH (&f->shared.acks, const struct ack, a) {

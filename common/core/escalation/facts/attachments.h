@@ -28,3 +28,5 @@ bool is_attached_to(const struct incident_facts *f, const char *cause);
 /* Returns the ID of the incident's latest cause, even after a release. Returns NULL if the incident
  * was never attached, or was taken back. */
 const char *latest_cause_id(const struct incident_facts *f);
+/* Returns the last action that attached the incident, even if it has ended, or NULL. */
+const struct incident_action *latest_attachment(const struct incident_facts *f);

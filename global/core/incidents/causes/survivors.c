@@ -79,17 +79,22 @@ struct attachment_answers attachment_answers_of(const struct global *g, const st
 {
     const struct ack_list *l = &i->facts.shared.acks;
     const struct ack *snooze = attachment_snooze(&i->facts);
+    /* If the cause is unknown, each attachment still lists the answers that were not old. */
+    const struct incident_action *d = cause == NULL ? latest_attachment(&i->facts) : NULL;
     struct attachment_answers ret = {.snoozes = 0};
     int64_t old_wall_ms = INT64_MIN;
 
     if (cause != NULL && snooze != NULL)
         old_wall_ms = outage_start_of(g, cause, snooze->at_mono_ms).wall_ms - OUTAGE_OLD_MS;
+    else if (d != NULL)
+        old_wall_ms = d->at_wall_ms - OUTAGE_OLD_MS;
     VEC_EACH (l, const struct ack, a) {
         if (a->revoked)
             continue;
         if (ack_is_attachment(a))
             ret.snoozes |= ack_bit(l, a);
-        else if (a->at_wall_ms < old_wall_ms && !ack_coverage_is_total(i, a))
+        else if (a->at_wall_ms < old_wall_ms && !ack_coverage_is_total(i, a) &&
+                 (d == NULL || !request_knew_answer(d, a)))
             ret.old |= ack_bit(l, a);
     }
     return ret;
