@@ -159,6 +159,30 @@ static bool check_inline_templates(const char *path, struct template_check_input
     return print_warnings(path, &kept, strict);
 }
 
+static void print_hub(const struct hub_sites *h)
+{
+    if (h->sites_n == 0)
+        return;
+    (void)printf(" - hub for these values of the label " STR_FMT, STR_ARG(h->label));
+    for (size_t i = 0; i < h->sites_n; i++)
+        (void)printf("%s " STR_FMT, i == 0 ? ":" : ",", STR_ARG(h->sites[i]));
+    (void)printf("\n");
+}
+
+static void check_hub(const struct federation_config *c, int line, const struct check *check,
+                      struct error_list *warnings)
+{
+    check_hub_permission(c->site, &c->reports_for, line, check, warnings);
+    VEC_EACH (&c->watch.heartbeats, const struct monitor_rule, m) {
+        if (m->per_site)
+            return;
+    }
+    error_list_add_note(warnings, line,
+                        "this hub has no heartbeat monitor with per_site, so a lost site would "
+                        "look as if it had recovered; set \"per_site: true\" on the monitor for "
+                        "Watchdog");
+}
+
 /* Prints the summary and the remaining warnings for a valid federation file. `am` may be NULL. */
 static bool print_federation(const struct named_file *f, const struct federation_config *c,
                              const struct am_config *am, const struct check *check)
@@ -170,6 +194,7 @@ static bool print_federation(const struct named_file *f, const struct federation
     good = check_standby_logins(f->path, c, logins, check->strict) && good;
     (void)printf("Found:\n - site " STR_FMT "\n - %zu global nodes\n", STR_ARG(c->site),
                  c->uplink.globals_n);
+    print_hub(&c->reports_for);
     if (c->standby.steps_n > 0)
         (void)printf(" - %zu standby steps%s\n", c->standby.steps_n,
                      logins == LOGINS_UNKNOWN
@@ -230,6 +255,8 @@ static bool check_federation(const struct named_file *f, const struct alertmanag
         forward = report->errors.n == 0 ? yaml_find(root, "forward") : NULL;
         if (forward != NULL)
             check_probe_forwarding(&c, am->config, forward->line, &report->warnings);
+        if (report->errors.n == 0 && c.reports_for.sites_n > 0)
+            check_hub(&c, yaml_find(root, "reports_for")->line, check, &report->warnings);
     }
     config_report_sort(report);
     if (incomplete && report->errors.n == 0)
@@ -530,7 +557,8 @@ static const struct cli_command commands[] = {
                 "checked. Notes also show where paging can differ from the routes, such as time\n"
                 "intervals that stop pages.\n\n"
                 "If you pass global.yml together with federation files or web configurations,\n"
-                "the command lists every standby step and login that names an unknown user.\n\n"
+                "the command lists every standby step and login that names an unknown user. It\n"
+                "also warns if a hub lists a site that global.yml does not permit.\n\n"
                 "Each problem is printed with its file name and line number. Errors always\n"
                 "cause exit status 1. Warnings describe valid settings that produce a wrong\n"
                 "result, such as a route that no alert can reach, and cause exit status 1\n"

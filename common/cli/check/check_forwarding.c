@@ -142,12 +142,13 @@ static void note_intervals(struct review *v, const struct route *r)
 }
 
 /* The alerts that the edge raises itself are suppressed if all of their routes are muted, with or
- * without forward.receivers. */
-static void note_own_alert(struct review *v, const char *kind, struct str name,
+ * without forward.receivers. Returns whether it has added a note. */
+static bool note_own_alert(struct review *v, const char *kind, struct str name,
                            struct labels labels)
 {
     struct route_list routes = route_match(v->am->root, labels, v->scratch);
     bool may_stop = matchers_match(&v->f->forward, labels);
+    size_t notes_n = v->notes->n;
 
     for (size_t i = 0; i < routes.n; i++)
         may_stop = may_stop && has_intervals(routes.v[i]);
@@ -160,6 +161,27 @@ static void note_own_alert(struct review *v, const char *kind, struct str name,
                                 STR_ARG(interval_names(routes.v[i], v->scratch)));
     }
     arena_reset(v->scratch);
+    return v->notes->n > notes_n;
+}
+
+/* With per_site, each alarm names a listed site in `site` and in the hub's label. Only the first
+ * affected site gets a note. */
+static void note_monitor(struct review *v, const struct monitor_rule *m)
+{
+    const struct hub_sites *hub = &v->f->reports_for;
+    struct arena *a = v->scratch;
+
+    for (size_t i = 0; i < (m->per_site ? hub->sites_n : 1); i++) {
+        struct str site = m->per_site ? hub->sites[i] : v->f->site, name = m->name;
+        struct labels l = monitor_job_labels(m, m->name, STR(MONITOR_ALERTNAME), a);
+
+        if (m->per_site) {
+            l = labels_with(a, l, hub->label, site);
+            name = arena_fmt(a, STR_FMT "." STR_FMT, STR_ARG(name), STR_ARG(site));
+        }
+        if (note_own_alert(v, "heartbeat monitor", name, labels_with(a, l, STR("site"), site)))
+            return;
+    }
 }
 
 static void note_own_alerts(struct review *v)
@@ -171,13 +193,10 @@ static void note_own_alerts(struct review *v)
 
         if (labels_get(l, STR("severity")).n == 0)
             l = labels_with(a, l, STR("severity"), STR("critical"));
-        note_own_alert(v, "sender", s->name, l);
+        (void)note_own_alert(v, "sender", s->name, l);
     }
-    VEC_EACH (&v->f->watch.heartbeats, const struct monitor_rule, m) {
-        struct labels l = monitor_job_labels(m, m->name, STR(MONITOR_ALERTNAME), a);
-
-        note_own_alert(v, "heartbeat monitor", m->name, labels_with(a, l, STR("site"), v->f->site));
-    }
+    VEC_EACH (&v->f->watch.heartbeats, const struct monitor_rule, m)
+        note_monitor(v, m);
 }
 
 /* ---- empty receivers ---- */

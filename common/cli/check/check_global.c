@@ -11,6 +11,7 @@
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/template_files.h"
+#include "global/core/cluster/sites/hubs.h"
 #include "global/core/config/logins.h"
 #include "global/core/config/oncall_coverage_check.h"
 #include "global/core/config/roster_scope.h"
@@ -21,6 +22,7 @@
 #include <unistd.h>
 
 #define DIRECTORIES_ABOVE_MAX 32
+#define SITES_NAMED_MAX 10
 
 /* ---- findings in a valid file ---- */
 
@@ -631,4 +633,53 @@ void check_user_references(const struct named_file *f, const struct check *check
         check_logins(yaml_find(root, "basic_auth_users"), "password", check, a, warnings);
         check_logins(yaml_find(yaml_find(root, "access"), "roles"), "role", check, a, warnings);
     }
+}
+
+/* ---- hubs ---- */
+
+/* Returns the path of a global.yml that does not permit the site, or NULL if any of them may permit
+ * it, because the files can belong to different installations. */
+static const char *find_forbidding_file(struct str hub, struct str site, const struct check *check)
+{
+    const char *path = NULL;
+
+    for (size_t i = 0; i < check->files.n; i++) {
+        const struct named_file *global = &check->files.v[i];
+        const struct context *x;
+
+        if (global->kind != CONFIG_OF_GLOBAL)
+            continue;
+        x = cached_context(&check->contexts->named[i], global, (struct config_load_options){0},
+                           check);
+        if (x->errors.n > 0 || hub_permits(x->l.c, hub, site))
+            return NULL;
+        path = global->path;
+    }
+    return path;
+}
+
+void check_hub_permission(struct str hub, const struct hub_sites *listed, int line,
+                          const struct check *check, struct error_list *warnings)
+{
+    struct buf names CLEARED = BUF_EMPTY;
+    const char *path = NULL;
+    size_t n = 0;
+
+    for (size_t i = 0; i < listed->sites_n; i++) {
+        struct str site = listed->sites[i];
+        const char *file = str_eq(site, hub) ? NULL : find_forbidding_file(hub, site, check);
+
+        if (file == NULL)
+            continue;
+        path = file;
+        if (n++ < SITES_NAMED_MAX)
+            buf_add_fmt(&names, "%s" STR_FMT, n > 1 ? ", " : "", STR_ARG(site));
+    }
+    if (n > SITES_NAMED_MAX)
+        buf_add_fmt(&names, " and %zu more", n - SITES_NAMED_MAX);
+    if (path != NULL)
+        error_list_add(warnings, line,
+                       "hub " STR_FMT " is not permitted to report for " STR_FMT
+                       ", so those alerts page as the hub's own; add the sites to hubs in %s",
+                       STR_ARG(hub), STR_ARG(buf_str(&names)), path);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/cli/check/check_output.h"
+#include "common/core/model/hub_sites.h"
 
 bool check_global(const struct named_file *f, const struct check *check,
                   struct config_report *report);
@@ -21,7 +22,7 @@ struct step_receivers {
     const struct receivers *federation, *alertmanager;
 };
 
-/* The next two functions do nothing unless global.yml was given too. */
+/* The next three functions do nothing unless global.yml was given too. */
 
 /* Reports each standby step of a federation file whose people are unknown or cannot be reached. */
 void check_step_users(const struct yaml_node *root, struct step_receivers receivers,
@@ -29,3 +30,6 @@ void check_step_users(const struct yaml_node *root, struct step_receivers receiv
 /* Reports each login of a web configuration file that is unknown at the global tier. */
 void check_user_references(const struct named_file *f, const struct check *check,
                            struct error_list *warnings);
+/* Reports the sites that a hub lists at `line` of its federation file, but may not report for. */
+void check_hub_permission(struct str hub, const struct hub_sites *listed, int line,
+                          const struct check *check, struct error_list *warnings);

@@ -231,7 +231,17 @@ static void add_access(struct buf *b, const struct plan *p)
 
 static bool has_several_real_sites(const struct plan *p)
 {
-    return !p->local && strcmp(p->edges[0].site, p->edges[p->edges_n - 1].site) != 0;
+    return !p->local &&
+           (p->hub != NULL || strcmp(p->edges[0].site, p->edges[p->edges_n - 1].site) != 0);
+}
+
+static const char *hub_site_names(const struct plan *p)
+{
+    struct buf b = BUF_EMPTY;
+
+    for (size_t i = 0; i < p->reports_for.sites_n; i++)
+        buf_add_fmt(&b, "%s%s", i > 0 ? ", " : "", quoted(p, p->reports_for.sites[i].p));
+    return buf_take(&b, p->arena).p;
 }
 
 void init_global_yml(struct buf *b, const struct plan *p)
@@ -253,6 +263,13 @@ void init_global_yml(struct buf *b, const struct plan *p)
                            "while that node is\n"
                            "# down, set this to a DNS name or load balancer for all global nodes:\n"
                            "# web_url: https://tocsin.example.org:9193\n"));
+    if (p->hub != NULL)
+        buf_add_fmt(b,
+                    "\n"
+                    "# The edges of a hub may report the alerts of these sites.\n"
+                    "hubs:\n"
+                    "  - {site: %s, reports_for: [%s]}\n",
+                    quoted(p, p->hub), hub_site_names(p));
     if (has_several_real_sites(p))
         buf_add_str(
             b, STR("\n"
@@ -330,6 +347,7 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
     /* Nodes on this machine read their certificates from the CA's directory, so that renewing them
      * needs no copying. */
     const char *pki = p->local ? "../pki/" : "";
+    bool is_hub = plan_is_hub(p, edge->site);
 
     buf_add_fmt(b,
                 "# Connects this edge to the global tier.\n"
@@ -351,6 +369,14 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
     for (size_t i = 0; i < p->globals_n; i++)
         buf_add_fmt(b, "    - {name: %s, url: \"https://%s:%u\"}\n", quoted(p, p->globals[i].name),
                     p->globals[i].host, p->federation_port);
+    if (is_hub)
+        buf_add_fmt(b,
+                    "\n"
+                    "# An alert belongs to the site in this label. Also list each new site under "
+                    "hubs in global.yml.\n"
+                    "# If this hub has no Prometheus server of its own, remove its name.\n"
+                    "reports_for: {label: %s, sites: [%s]}\n",
+                    quoted(p, p->reports_for.label.p), hub_site_names(p));
     buf_add_fmt(
         b,
         "\n"
@@ -362,7 +388,7 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
         "# add one monitor for each, and match its external labels.\n"
         "heartbeats:\n"
         "  - {name: watchdog, matchers: ['alertname=\"Watchdog\"'], every: 10m, wait_for_first: "
-        "true}\n"
+        "true%s}\n"
         "\n"
         "# Shows this site's other alerts and its silences at the global tier, without paging.\n"
         "share: {enabled: true}\n"
@@ -380,26 +406,31 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
         "    - {notify: [{receiver: standby-pager, user: %s}], delay: 10m}\n"
         "receivers:\n"
         "  - name: standby-oncall\n",
-        plan_site_size(p, edge->site), schedule_name(p), quoted(p, p->user));
+        is_hub ? ", per_site: true" : "", plan_site_size(p, edge->site), schedule_name(p),
+        quoted(p, p->user));
     add_integration(b, p, FOR_USERS);
     buf_add_str(b, STR("  - name: standby-pager\n"));
     add_integration(b, p, FOR_STANDBY);
 }
 
-void init_prometheus_yml(struct buf *b, const struct plan *p, const char *site)
+void init_prometheus_yml(struct buf *b, const struct plan *p, const char *site,
+                         const char *edges_site)
 {
     buf_add_fmt(b,
                 "# Add this block to prometheus.yml on every Prometheus server at site %s,\n"
-                "# and copy watchdog.rules.yml to the same directory.\n"
-                "rule_files:\n"
-                "  - watchdog.rules.yml\n"
-                "alerting:\n"
-                "  alertmanagers:\n"
-                "    - static_configs:\n"
-                "        - targets:\n",
+                "# and copy watchdog.rules.yml to the same directory.\n",
                 site);
+    if (plan_is_hub(p, edges_site))
+        buf_add_fmt(b, "global:\n  external_labels: {%s: %s}\n", quoted(p, p->reports_for.label.p),
+                    quoted(p, site));
+    buf_add_str(b, STR("rule_files:\n"
+                       "  - watchdog.rules.yml\n"
+                       "alerting:\n"
+                       "  alertmanagers:\n"
+                       "    - static_configs:\n"
+                       "        - targets:\n"));
     for (size_t i = 0; i < p->edges_n; i++) {
-        if (strcmp(p->edges[i].site, site) == 0)
+        if (strcmp(p->edges[i].site, edges_site) == 0)
             buf_add_fmt(b, "            - %s:%u\n", p->edges[i].host, p->edges[i].web_port);
     }
 }

@@ -68,7 +68,8 @@ static int read_contact_options(const struct cli_args *a, struct plan *p, struct
 
 static int read_options(const struct cli_args *a, struct plan *p, struct err *err)
 {
-    const char *value, *user = cli_get(a, "user");
+    const char *value, *user = cli_get(a, "user"), *hub = cli_get(a, "hub");
+    const char *label = cli_get(a, "hub-label");
 
     for (size_t at = 0; (value = cli_next(a, "global", &at)) != NULL;) {
         if (plan_add_globals(p, value, err) < 0)
@@ -78,6 +79,10 @@ static int read_options(const struct cli_args *a, struct plan *p, struct err *er
         if (plan_add_site(p, value, err) < 0)
             return err_wrap(err, "--site");
     }
+    if (hub == NULL && label != NULL)
+        return err_set(err, -EINVAL, "--hub-label applies only with --hub");
+    if (hub != NULL && plan_set_hub(p, hub, label != NULL ? label : "site", err) < 0)
+        return err_wrap(err, "--hub");
     if (plan_set_user(p, user != NULL ? user : default_user(), err) < 0)
         return -EINVAL;
     return read_contact_options(a, p, err);
@@ -179,6 +184,12 @@ static const struct cli_option options[] = {
      .help = "Name of a site, with the comma-separated hosts of its edges",
      .repeat = true,
      .fallback = "dc1"},
+    {.name = "hub",
+     .value = "NAME=SITES",
+     .help = "Site whose edges also receive the alerts of these comma-separated sites"},
+    {.name = "hub-label",
+     .value = "LABEL",
+     .help = "External label that names the site of an alert at the hub (default: site)"},
     {.name = "global", .value = "HOST", .help = "Host of a global node", .repeat = true},
     {.name = "trust-domain",
      .value = "NAME",
@@ -210,7 +221,11 @@ static const struct cli_command commands[] = {
             "\n"
             "  tocsinctl init --global g1.example.org --global g2.example.org \\\n"
             "      --site fra1=e1.fra1.example.org,e2.fra1.example.org \\\n"
-            "      --user alice --email alice@example.org --smtp smtp.example.org:587",
+            "      --user alice --email alice@example.org --smtp smtp.example.org:587\n"
+            "\n"
+            "If the Prometheus servers of several datacenters send to one site, make it a hub:\n"
+            "\n"
+            "  tocsinctl init --site fra1 --hub fra1=ams1,lon1 --hub-label datacenter",
         .sets = {CLI_SET(options)},
         .run = run_init,
     },

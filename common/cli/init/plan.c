@@ -4,6 +4,7 @@
 #include "common/base/text/search.h"
 #include "common/core/model/cert_identity.h"
 #include "common/io/sys/host_port.h"
+#include "edge/core/config/reports_for_load.h"
 
 #include <arpa/inet.h>
 
@@ -15,6 +16,7 @@
 #define HOST_MAX 253
 #define NTFY_TOPIC_MAX 64
 #define ADDRESS_MAX 2000
+#define MONITORED_SITE_MAX (MONITOR_NAME_MAX - strlen("watchdog."))
 #define NAME_RULE "use 1 to 63 lowercase letters, digits or hyphens"
 
 static bool consists_of(struct str s, const char *punctuation)
@@ -140,6 +142,37 @@ int plan_add_site(struct plan *p, const char *text, struct err *err)
         return err_set(err, -E2BIG, "too many edges (maximum %d)", PLAN_EDGES_MAX);
     p->edges[p->edges_n++] = (struct plan_node){.site = site, .name = "e1"};
     return 0;
+}
+
+int plan_set_hub(struct plan *p, const char *text, const char *label, struct err *err)
+{
+    struct hub_sites *h = &p->reports_for;
+    struct str rest = str_from(text), name = STR_EMPTY;
+
+    if (strchr(text, '=') == NULL || !str_split(&rest, '=', &name) || rest.n == 0)
+        return err_set(err, -EINVAL, "list the hub and its sites, as in fra1=ams1,lon1");
+    p->hub = arena_str(p->arena, name).p;
+    if (plan_site_size(p, p->hub) == 0)
+        return err_set(err, -EINVAL, "site \"%.100s\" has no edges; add it with --site", p->hub);
+    h->label = str_from(label);
+    h->sites = ARENA_ARRAY(p->arena, struct str, rest.n + 2);
+    do { /* The first name is the hub's own. */
+        struct str site = arena_str(p->arena, str_trim(name));
+
+        if (site.n > MONITORED_SITE_MAX)
+            return err_set(err, -EINVAL,
+                           "site name \"%.100s\" is too long (maximum %zu characters)", site.p,
+                           MONITORED_SITE_MAX);
+        if (!plan_is_hub(p, site.p) && plan_site_size(p, site.p) > 0)
+            return err_set(err, -EINVAL, "site %s has its own edges, so it needs no hub", site.p);
+        h->sites[h->sites_n++] = site;
+    } while (str_split(&rest, ',', &name));
+    return reports_for_section.check(h, p->arena, err);
+}
+
+bool plan_is_hub(const struct plan *p, const char *site)
+{
+    return p->hub != NULL && strcmp(p->hub, site) == 0;
 }
 
 int plan_add_globals(struct plan *p, const char *hosts, struct err *err)

@@ -4,6 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
+#include "common/core/model/hub_sites.h"
 
 #define PLAN_GLOBALS_MAX 16
 #define PLAN_EDGES_MAX 256
@@ -26,6 +27,8 @@ struct plan {
     bool local;
     struct plan_node globals[PLAN_GLOBALS_MAX], edges[PLAN_EDGES_MAX];
     size_t globals_n, edges_n;
+    const char *hub;              /* The site that reports for others, or NULL. */
+    struct hub_sites reports_for; /* Includes the hub itself. */
     unsigned federation_port, log_port;
     const char *trust_domain, *user;
     enum plan_contact contact;
@@ -36,6 +39,8 @@ struct plan {
 
 /* Adds a site, given as NAME for this machine or as NAME=HOST,HOST with the hosts of its edges. */
 MUST_CHECK int plan_add_site(struct plan *p, const char *text, struct err *err);
+/* Makes an added site a hub, given as NAME=SITE,SITE. `label` names the site of an alert. */
+MUST_CHECK int plan_set_hub(struct plan *p, const char *text, const char *label, struct err *err);
 /* Adds a global node for each host in the comma-separated list. */
 MUST_CHECK int plan_add_globals(struct plan *p, const char *hosts, struct err *err);
 MUST_CHECK int plan_set_user(struct plan *p, const char *name, struct err *err);
@@ -48,6 +53,7 @@ MUST_CHECK int plan_set_smtp_server(struct plan *p, const char *address, struct 
 MUST_CHECK int plan_finish(struct plan *p, unsigned port_base, struct err *err);
 
 bool plan_host_is_ip(const char *host);
+bool plan_is_hub(const struct plan *p, const char *site);
 size_t plan_site_size(const struct plan *p, const char *site);
 /* Returns the URL of the node's web interface and API. */
 const char *plan_web_url(const struct plan *p, const struct plan_node *n);

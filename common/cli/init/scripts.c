@@ -324,5 +324,8 @@ void init_next_steps(struct buf *b, const struct plan *p, const char *directory)
                 "To send real alerts, add the block in %s/prometheus.%s.yml to your Prometheus "
                 "configuration,\nand copy %s/watchdog.rules.yml to the same directory.\n",
                 dir, dir,
-                p->edges_n == plan_site_size(p, p->edges[0].site) ? p->edges[0].site : "SITE", dir);
+                p->hub == NULL && p->edges_n == plan_site_size(p, p->edges[0].site)
+                    ? p->edges[0].site
+                    : "SITE",
+                dir);
 }

@@ -106,6 +106,12 @@ static void issue_certificate(struct writer *w, const struct plan_node *n)
         free(entry.file);
 }
 
+static void write_prometheus_yml(struct writer *w, const char *site, const char *edges_site)
+{
+    init_prometheus_yml(&w->text, w->plan, site, edges_site);
+    write_text(w, ".", arena_fmt(w->plan->arena, "prometheus.%s.yml", site).p, PRIVATE_FILE);
+}
+
 static void write_node(struct writer *w, const struct plan_node *n)
 {
     const struct plan *p = w->plan;
@@ -117,8 +123,8 @@ static void write_node(struct writer *w, const struct plan_node *n)
         write_text(w, n->directory, "alertmanager.yml", PRIVATE_FILE);
         init_federation_yml(&w->text, p, n);
         write_text(w, n->directory, "federation.yml", PRIVATE_FILE);
-        init_prometheus_yml(&w->text, p, n->site);
-        write_text(w, ".", arena_fmt(p->arena, "prometheus.%s.yml", n->site).p, PRIVATE_FILE);
+        if (!plan_is_hub(p, n->site))
+            write_prometheus_yml(w, n->site, n->site);
     } else {
         init_global_yml(&w->text, p);
         write_text(w, n->directory, "global.yml", PRIVATE_FILE);
@@ -232,6 +238,8 @@ int setup_write(const struct plan *p, const char *directory, struct err *err)
     write_login(&w);
     for (size_t i = 0; w.rc == 0 && (n = plan_node_at(p, i)) != NULL; i++)
         write_node(&w, n);
+    for (size_t i = 0; i < p->reports_for.sites_n; i++)
+        write_prometheus_yml(&w, p->reports_for.sites[i].p, p->hub);
     init_watchdog_rules_yml(&w.text);
     write_text(&w, ".", "watchdog.rules.yml", PRIVATE_FILE);
     write_scripts(&w);

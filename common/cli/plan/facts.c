@@ -89,6 +89,20 @@ static void show_rosters(struct builder *b, const struct global_config *c)
     }
 }
 
+static void show_hubs(struct builder *b, const struct global_config *c)
+{
+    for (size_t i = 0; i < c->hubs_n; i++) {
+        const struct hub_entry *e = &c->hubs[i];
+        const char *attribute = arena_fmt(b->arena, "hubs[%zu].reports_for", i).p;
+
+        show(b, arena_fmt(b->arena, "hubs[%zu].site", i).p, e->site);
+        if (e->reports_for.is_all)
+            show(b, attribute, STR("*"));
+        else
+            show_set(b, attribute, e->reports_for.sites.v, e->reports_for.sites.n);
+    }
+}
+
 static void show_duration(struct builder *b, const char *attribute, int64_t ms)
 {
     if (ms != 0)
@@ -517,6 +531,7 @@ static void describe_settings(struct builder *b, const struct global_config *c)
                     STR_ARG(c->nodes[i].url));
     commit(b, true, "globals");
     show_rosters(b, c);
+    show_hubs(b, c);
     hide(b, "web_url", c->web_url);
     hide(b, "cluster.secret_file", c->secret_file);
     describe_profiles(b, &c->profiles);

@@ -6,6 +6,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/cert_identity.h"
 #include "common/core/model/labels_json.h"
+#include "common/core/model/site_label.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 
 struct entry { /* The fields of a history entry. */
@@ -108,6 +109,7 @@ static void add_firing(struct recording *r, const struct entry *e, const struct 
 {
     struct recorded_alert *alert = add_alert_event(r, e, EVENT_FIRES);
     struct labels l;
+    struct str name;
     uint32_t site;
 
     if (alert->site.n > 0)
@@ -118,7 +120,14 @@ static void add_firing(struct recording *r, const struct entry *e, const struct 
         return;
     }
     alert->labels = labels_copy(r->arena, l);
-    site = name_index(r, e->site);
+    /* The entry names the reporting site, and the label names the alert's site (R18). A hub's copy
+     * must stay distinct from the alert that the site's own edges report. */
+    name = labels_get(l, STR(SITE_LABEL));
+    if (identity_name_valid(name) && !str_eq(name, e->site))
+        alert->fp = xxh64(e->site.p, e->site.n, e->fp);
+    else
+        name = e->site;
+    site = name_index(r, name);
     alert->site = r->names.v[site];
 }
 
