@@ -11,6 +11,7 @@ from pathlib import Path
 
 import yaml
 from cluster import wait_for
+from hosts import blocks
 
 ANSIBLE = Path(__file__).resolve().parents[2] / "deploy/ansible"
 TOCSINCTL = os.path.abspath(os.path.join(os.environ["PROGRAMS"], "tocsinctl"))
@@ -63,7 +64,7 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
                     *rendered.glob("sites/ams1/*.yml")], check=True)
     assert 'members: ["alice", "bob"]' in (rendered / "global/global.yml").read_text()
     settings = yaml.safe_load((rendered / "global/global.yml").read_text())
-    assert settings["schedules"][0]["layers"][0]["users"] == ["alice"]
+    assert settings["schedules"][0]["layers"][0]["users"] == ["alice"] and "hubs" not in settings
     assert settings["escalation_policies"][0]["steps"][1]["notify"] == [{"team": "members"}]
     assert "phone: +4917100\n" in (rendered / "global/people.yml").read_text()
     federation = yaml.safe_load((rendered / "sites/ams1/federation.yml").read_text())
@@ -77,6 +78,22 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
     assert web["basic_auth_users"] == {"alice": EDGE_HASH} and web["access"]["roles"] == {"alice": "admin"}
     assert not list(rendered.rglob("ca.key"))
     assert EDGE_HASH not in "".join(path.read_text() for path in (rendered / "global").iterdir())
+
+
+def test_one_variable_makes_a_site_a_hub(tmp_path):
+    inventory, rendered = yaml.safe_load((ANSIBLE / "inventory.yml").read_text()), tmp_path / ".rollout/next/files"
+    inventory |= yaml.safe_load(blocks("hubs.md", "Use Ansible, Helm or init", "text")[0])
+    (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory))
+    assert prepare(tmp_path)[0] == 0
+    settings, federation = (yaml.safe_load((rendered / name).read_text()) for name in ("global/global.yml", "sites/fra1/federation.yml"))
+    assert settings["hubs"] == [{"site": "fra1", "reports_for": ["fra1", "ams1", "lon1"]}] and settings["group_wait"] == "35s"
+    assert federation["reports_for"] == {"label": "datacenter", "sites": ["fra1", "ams1", "lon1"]}
+    assert [monitor["name"] for monitor in federation["heartbeats"] if monitor.get("per_site")] == ["site-watchdog"]
+
+    inventory["tocsin_edge"]["hosts"] = {"e3.fra1.example.org": {"tocsin_site": "fra1"}}
+    (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory))
+    status, output = prepare(tmp_path)
+    assert status != 0 and "set the same value for all edges of fra1" in output
 
 
 def bundle(directory, host):

@@ -27,5 +27,11 @@ tocsin_ctl: tocsinctl
 # tocsin_address  The DNS name or IPv4 address at which users and other nodes reach the node. Defaults to its name in the inventory.
 # tocsin_flags    A list of additional command-line flags, such as ["--log.level=debug"].
 
+# To make a site a hub, set this variable for all of its edges. See docs/operate/hubs.md.
+
+# tocsin_reports_for  The sites whose alerts the edges receive, and the label that names them, such as
+#                     {label: datacenter, sites: [fra1, ams1, lon1]}. The rollout adds it to federation.yml, together with a Watchdog
+#                     monitor for each site, and permits the sites in global.yml.
+
 # The host and port at which the node reads its own metrics to verify a reload. Change it if tocsin_flags moves the web interface.
 tocsin_local_address: "localhost:{{ 9193 if 'tocsin_global' in group_names else 9093 }}"

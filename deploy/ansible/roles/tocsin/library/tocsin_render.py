@@ -29,6 +29,7 @@ CONTACT = re.compile(r"\{\{\s*\.User\.(\w+)\s*\}\}")
 NAME = re.compile(r"[a-z0-9-]{1,63}")
 CHECKED = {"global.yml", "alertmanager.yml", "federation.yml", "web.yml", "scenarios.yml", "route-tests.yml"}
 VAULT = re.compile(rb"(?m)^\s*\$ANSIBLE_VAULT;")
+SITE_MONITOR = {"name": "site-watchdog", "matchers": ['alertname="Watchdog"'], "every": "10m", "wait_for_first": True, "per_site": True}
 Files = dict[str, bytes]
 
 
@@ -44,6 +45,7 @@ class Node:
     name: str
     address: str
     flags: list[str]
+    reports_for: dict[str, Any]
 
     @property
     def cluster(self) -> str:
@@ -77,6 +79,18 @@ def check_inventory(nodes: list[Node]) -> None:
             raise Invalid(f"{owners[node.identity]} and {node.host} are both named {node.name}; set tocsin_name for one of them")
         if not isinstance(node.flags, list) or any(re.search(r"\s", str(flag)) for flag in node.flags):
             raise Invalid(f"tocsin_flags of {node.host} must be a list of flags without spaces, such as ['--log.level=debug']")
+    check_hubs([node for node in nodes if not node.is_global])
+
+
+def check_hubs(edges: list[Node]) -> None:
+    first: dict[str, Node] = {}
+    for node in edges:
+        sites = node.reports_for.get("sites") if isinstance(node.reports_for, dict) else None
+        if node.reports_for and not (isinstance(sites, list) and all(NAME.fullmatch(str(site)) for site in sites)):
+            raise Invalid(f"tocsin_reports_for of {node.host} must list valid site names, as in {{label: datacenter, sites: [ams1, lon1]}}")
+        if first.setdefault(node.site, node).reports_for != node.reports_for:
+            raise Invalid(f"{first[node.site].host} and {node.host} have different values of tocsin_reports_for; set the same value for "
+                          f"all edges of {node.site}")
 
 
 def read(path: Path, decrypted: Files) -> bytes:
@@ -348,6 +362,16 @@ class Deployment:
     def peers(self, node: Node) -> list[Node]:
         return [peer for peer in self.nodes if peer.cluster == node.cluster]
 
+    def hubs(self, global_yml: bytes) -> bytes:
+        """Returns the section to append to global.yml, which is empty unless the inventory has a hub."""
+        hubs = {node.site: node.reports_for["sites"] for node in self.nodes if node.reports_for and not node.is_global}
+        if not hubs:
+            return b""
+        if "hubs" in load("global/global.yml", global_yml):
+            raise Invalid("global/global.yml: the rollout generates hubs from tocsin_reports_for; remove the section, and set that "
+                          "variable for every hub")
+        return f"hubs: {json.dumps([{'site': site, 'reports_for': hubs[site]} for site in sorted(hubs)])}\n".encode()
+
     def web(self, name: str, content: bytes, hashes: dict[str, str]) -> dict[str, Any]:
         web = load(name, content)
         section(name, web, "basic_auth_users").update(hashes)
@@ -361,7 +385,7 @@ class Deployment:
         for name in files:
             if name.endswith((".yml", ".yaml")):
                 files[name] = self.people.expand_lists(f"global/{name}", files[name])
-        files["global.yml"] += f"\nglobals: {json.dumps(self.global_nodes(9193))}\n".encode()
+        files["global.yml"] += f"\nglobals: {json.dumps(self.global_nodes(9193))}\n".encode() + self.hubs(files["global.yml"])
         web = self.web("global/web.yml", files.get("web.yml", b""), self.people.hashes)
         web.setdefault("tls_server_config", {"cert_file": "node.pem", "key_file": "node.key"})
         files["web.yml"] = dump(web)
@@ -382,6 +406,11 @@ class Deployment:
         section(name, federation, "uplink").update(
             trust_domain=self.authority.trust_domain, globals=self.global_nodes(9195),
             tls={"cert_file": "node.pem", "key_file": "node.key", "ca_file": "ca.pem", "crl_file": "ca.crl"})
+        if node.reports_for:
+            federation["reports_for"] = node.reports_for
+            monitors = entries(name, federation, "heartbeats")
+            if not any(monitor.get("per_site") == "true" for monitor in monitors):
+                monitors.append(SITE_MONITOR)
         self.people.expand_standby(name, federation)
         files["federation.yml"] = dump(federation)
 

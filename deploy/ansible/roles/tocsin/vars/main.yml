@@ -16,6 +16,7 @@ tocsin_nodes: |-
            'site': hostvars[host].tocsin_site | default(''),
            'name': hostvars[host].tocsin_name | default(host.split('.')[0]),
            'address': hostvars[host].tocsin_address | default(host),
+           'reports_for': hostvars[host].tocsin_reports_for | default({}),
            'flags': hostvars[host].tocsin_flags | default([])}) %}
   {%   endfor %}
   {% endfor %}
