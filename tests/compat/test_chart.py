@@ -210,6 +210,21 @@ def test_the_guides_values_render_in_the_order_of_the_guide(helm, tmp_path):
         assert made.returncode == 0, (values, made.stderr)
 
 
+def test_the_values_for_a_hub_pass_check_config(helm, tmp_path):
+    (tmp_path / "base.yaml").write_text(json.dumps(HIERARCHY))
+    (tmp_path / "hub.yaml").write_text(re.search(r"# values.yaml\n(.*?)```", read(ROOT, "docs/operate/hubs.md"), re.DOTALL)[1])
+    made = render(helm, tmp_path / "base.yaml", tmp_path / "hub.yaml")
+    assert made.returncode == 0, made.stderr
+    objects = Objects(o for o in yaml.safe_load_all(made.stdout) if o)
+    files = {name: text for secret in objects.of("Secret") for name, text in secret["stringData"].items()}
+    names = ["global.yml", "alertmanager.yml", "tocsin-edge-0.yml"]
+    for name in names:
+        (tmp_path / name).write_text(files[name])
+    printed = subprocess.run([f"{os.environ['PROGRAMS']}/tocsinctl", "check-config", *names], cwd=tmp_path, capture_output=True, text=True,
+                             check=True).stdout
+    assert "datacenter: ams1, fra1, lon1" in printed and "not permitted" not in printed and "per_site" not in printed
+
+
 @pytest.mark.parametrize("web_config, edge, global_node", [
     ({}, "httpGet", "httpGet"),
     ({"basic_auth_users": {"ann": "hash"}}, "tcpSocket", "httpGet"),

@@ -47,6 +47,11 @@ edge:
   #   standby: {steps: [{notify: [{schedule: sre, receiver: sms}]}, {notify: [{receiver: desk}]}]}
   # It needs this entry in globalNode.config:
   #   rosters: [{sites: ["*"], schedules: [sre], contacts: [phone]}]
+  # To make this site a hub, which receives the alerts of other sites (see docs/operate/hubs.md), add:
+  #   reports_for: {label: datacenter, sites: [ams1, lon1]}
+  #   heartbeats: [{name: watchdog, matchers: ['alertname="Watchdog"'], wait_for_first: true, per_site: true}]
+  # First permit these sites in globalNode.config of every release:
+  #   hubs: [{site: fra1, reports_for: [ams1, lon1]}]
   federationConfig: {}
   # Contents of web.yml, which configures TLS and authentication for the web interface and the API.
   webConfig: {}
