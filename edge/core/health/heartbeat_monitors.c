@@ -183,11 +183,12 @@ static void find_last_alerts(struct edge *e)
 void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 {
     struct edge_monitors *monitors = edge_modules(e)->monitors;
-    struct arena *old CLEARED_ARENA = monitors->arena;
+    struct arena *old = monitors->arena;
 
     monitors->arena = arena_new(0);
     monitors->rules = site_monitors_expand(edge_config(e), monitors->arena);
     monitors_config(&monitors->all, &monitors->rules, now);
+    arena_free(old);
     if (edge_is_started(e))
         sync_with_alerts(e, now, out);
 }
