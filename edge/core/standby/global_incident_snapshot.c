@@ -35,6 +35,8 @@ struct snapshot_incident {
     bool lists_coverage;      /* A hint has listed all covered firings. */
     int64_t acks_end_mono_ms; /* When the acknowledgements from before a reopening end. */
     int64_t received_mono_ms; /* When the latest mirror arrived. */
+    /* The covered alert that has fired for the longest time, and its steady episode, or 0. */
+    uint64_t oldest_fp, oldest_episode;
     UT_hash_handle hh;
 };
 
@@ -365,6 +367,23 @@ static void end_outdated_answers(struct standby_global_state *k)
     }
 }
 
+static void find_oldest_alerts(struct standby_global_state *k)
+{
+    struct spool_row row;
+
+    for (const struct snapshot_alert *a = k->alerts; a != NULL; a = a->hh.next) {
+        struct snapshot_incident *i = a->incident;
+
+        if (!a->covered || !spool_newest(k->spool, a->fp, &row) || !row.firing ||
+            !uplink_row_is_delivered(edge_uplink(k->e), row.chain.steady_episode))
+            continue;
+        if (i->oldest_episode == 0 || row.chain.steady_episode < i->oldest_episode) {
+            i->oldest_fp = a->fp;
+            i->oldest_episode = row.chain.steady_episode;
+        }
+    }
+}
+
 /* Returns how far the wall clock of the global node that last had paging duty is ahead of this
  * edge's corrected wall clock, or 0 if that is unknown. */
 static int64_t ahead_ms(const struct edge *e, struct now now)
@@ -402,6 +421,7 @@ size_t standby_global_state_rebuild(struct edge *e, struct now now)
     k->site = arena_str(k->a, edge_config(e)->federation->site);
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
     end_outdated_answers(k);
+    find_oldest_alerts(k);
     return k->mirrors_n;
 }
 
@@ -789,6 +809,19 @@ static bool covers_earlier_episode(const struct standby_global_state *k,
     return has_episode_since(k, &a->firings, row, first);
 }
 
+/* M1: an alert's own gap ends no firing while another alert keeps the incident open. */
+static bool was_kept_open(const struct standby_global_state *k, const struct snapshot_incident *i,
+                          const struct spool_row *row)
+{
+    struct spool_row oldest;
+
+    if (i->oldest_episode == 0 || i->oldest_episode > row->chain.first_episode ||
+        !spool_newest(k->spool, i->oldest_fp, &oldest))
+        return false;
+    return oldest.firing && oldest.chain.steady_episode == i->oldest_episode &&
+           !may_have_been_suppressed(&oldest);
+}
+
 /* Looks for an answer to an earlier episode of the firing (M1), in the incident that lists the
  * alert as covered, or in which it was in a gap according to the latest mirror. */
 static void find_earlier_answer(const struct edge *e, const struct spool_row *row,
@@ -812,9 +845,10 @@ static void find_earlier_answer(const struct edge *e, const struct spool_row *ro
     if (i->left_suppressed && row->first_seen_mono_ms < i->received_mono_ms &&
         may_have_been_suppressed(row))
         return;
-    first = find_snooze(k, i, row) != NULL || i->shared.ends.notified > 0
-                ? row->chain.first_episode
-                : row->chain.unbroken_episode;
+    first =
+        find_snooze(k, i, row) != NULL || i->shared.ends.notified > 0 || was_kept_open(k, i, row)
+            ? row->chain.first_episode
+            : row->chain.unbroken_episode;
     VEC_EACH (&i->shared.acks, const struct ack, a) {
         if (!covers_earlier_episode(k, i, a, row, first, is_listed))
             continue;

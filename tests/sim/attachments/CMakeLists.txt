@@ -13,7 +13,7 @@ set_tests_properties(sim_attachments PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE
 
 # These seeds need a failover, a wiped database or two causes at the right moment, which the first seeds do not have.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    foreach(seed IN ITEMS 169 204 208 361 366 385 532 730 928 5000640 6000222 6000377)
+    foreach(seed IN ITEMS 169 204 208 361 366 385 532 730 928 997 5000640 6000222 6000339 6000377)
         add_test(NAME sim_attachments_${seed} COMMAND sim_attachments ${seed} ${seed} --faults)
         set_tests_properties(sim_attachments_${seed} PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
     endforeach()
