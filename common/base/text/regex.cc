@@ -22,9 +22,10 @@ extern "C" {
 static const int64_t MEMORY_MAX = 8 << 20;
 static const size_t LONG_BYTES = 64 << 10;
 static const size_t PIECE_BYTES = 8 << 10; /* Approximate size of each piece of a split pattern. */
+static const size_t CLASS_BYTES_MAX = 64;  /* Maximum length of a \p{name}. */
+
 /* Limit for the instructions in all pieces, which only counted repetitions can reach. */
-static const size_t INSTRUCTIONS_MAX = 10 * REGEX_BYTES_MAX;
-static const size_t CLASS_BYTES_MAX = 64; /* Maximum length of a \p{name}. */
+#define INSTRUCTIONS_MAX (10 * REGEX_BYTES_MAX)
 
 /* Simple patterns are compiled on first use. Compiling takes about 20 us and 2 KiB, and with
  * thousands of silences, most patterns never have to be matched against anything. */

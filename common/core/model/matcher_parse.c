@@ -152,7 +152,7 @@ int matchers_parse_filter(struct str text, enum matcher_mode mode, struct arena 
                           struct matchers *ret, struct err *err)
 {
     struct str trimmed = str_trim(text);
-    struct matcher one;
+    struct matcher one = {0};
     int rc = -EINVAL;
 
     if (str_starts(trimmed, STR("{")) && str_ends(trimmed, STR("}")))

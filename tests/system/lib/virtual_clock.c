@@ -18,7 +18,7 @@
 #define NS_PER_S INT64_C(1000000000)
 #define UPTIME_S 1000
 #define NEVER INT64_MAX
-#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define REAL(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
 
 static _Atomic int64_t now_ns;
 static int64_t epoch_s, timer_ns = NEVER;
@@ -55,12 +55,12 @@ static int64_t since_start(const struct timespec *t)
     return (t->tv_sec - UPTIME_S) * NS_PER_S + t->tv_nsec;
 }
 
-int clock_gettime(clockid_t id, struct timespec *t)
+int clock_gettime(clockid_t clock_id, struct timespec *tp)
 {
     int64_t ns = now_ns;
 
-    t->tv_sec = ns / NS_PER_S + (id == CLOCK_REALTIME ? epoch_s : UPTIME_S);
-    t->tv_nsec = ns % NS_PER_S;
+    tp->tv_sec = ns / NS_PER_S + (clock_id == CLOCK_REALTIME ? epoch_s : UPTIME_S);
+    tp->tv_nsec = ns % NS_PER_S;
     return 0;
 }
 
@@ -69,9 +69,9 @@ int timerfd_create(int id, int flags)
     return timer_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 }
 
-int timerfd_settime(int fd, int flags, const struct itimerspec *spec, struct itimerspec *old)
+int timerfd_settime(int ufd, int flags, const struct itimerspec *utmr, struct itimerspec *otmr)
 {
-    timer_ns = since_start(&spec->it_value);
+    timer_ns = since_start(&utmr->it_value);
     return 0;
 }
 
@@ -80,28 +80,28 @@ int fsync(int fd)
     return 0;
 }
 
-int fdatasync(int fd)
+int fdatasync(int fildes)
 {
     return 0;
 }
 
 int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex,
-                           const struct timespec *until)
+                           const struct timespec *abstime)
 {
     static bool has_run; /* The main thread does not wait for a writer that has just started. */
 
     if (gettid() == getpid())
-        return REAL(pthread_cond_timedwait)(cond, mutex, until);
+        return REAL(pthread_cond_timedwait)(cond, mutex, abstime);
     writer.thread = pthread_self();
     writer.cond = cond;
-    writer.until_ns = since_start(until);
+    writer.until_ns = since_start(abstime);
     pthread_mutex_unlock(mutex);
     if (has_run)
         sem_post(&writer.parked);
     sem_wait(&writer.woken);
     has_run = true;
     pthread_mutex_lock(mutex);
-    return since_start(until) <= now_ns ? ETIMEDOUT : 0;
+    return since_start(abstime) <= now_ns ? ETIMEDOUT : 0;
 }
 
 static bool is_signaled;
@@ -136,13 +136,13 @@ int pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
     return pthread_mutex_lock(mutex);
 }
 
-int pthread_join(pthread_t thread, void **result)
+int pthread_join(pthread_t th, void **thread_return)
 {
-    if (writer.cond != NULL && pthread_equal(thread, writer.thread)) {
+    if (writer.cond != NULL && pthread_equal(th, writer.thread)) {
         writer.cond = NULL;
         sem_post(&writer.woken);
     }
-    return REAL(pthread_join)(thread, result);
+    return REAL(pthread_join)(th, thread_return);
 }
 
 static void end_turn(int64_t ns)
@@ -155,14 +155,14 @@ static void end_turn(int64_t ns)
     now_ns = ns;
 }
 
-int epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms)
+int epoll_wait(int epfd, struct epoll_event *events, int maxevents, int timeout)
 {
     static bool has_started;
-    int64_t until_ns = timeout_ms < 0 ? NEVER : now_ns + timeout_ms * (NS_PER_S / 1000);
+    int64_t until_ns = timeout < 0 ? NEVER : now_ns + timeout * (NS_PER_S / 1000);
 
     if (!has_started) {
         has_started = true;
-        epoll_ctl((int)setting("POLL_FD"), EPOLL_CTL_ADD, fd,
+        epoll_ctl((int)setting("POLL_FD"), EPOLL_CTL_ADD, epfd,
                   &(struct epoll_event){.events = EPOLLIN, .data.fd = (int)setting("POLL_KEY")});
     }
     for (;;) {
@@ -170,7 +170,7 @@ int epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms)
             timer_ns = NEVER;
             eventfd_write(timer_fd, 1);
         }
-        int n = epoll_pwait(fd, events, max, 0, NULL);
+        int n = epoll_pwait(epfd, events, maxevents, 0, NULL);
 
         if (n != 0 || until_ns <= now_ns)
             return n;
