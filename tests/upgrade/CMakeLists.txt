@@ -24,6 +24,7 @@ tocsin_upgrade_test(roster_steps test_roster_steps.py)
 tocsin_upgrade_test(permissions test_permissions.py)
 tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
 tocsin_upgrade_test(attachments test_attachments.py)
+tocsin_upgrade_test(hubs test_hubs.py)
 # Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.
 tocsin_upgrade_test(digests test_digests.py -k "not the_release_sends")
 tocsin_upgrade_test(digests_failover test_digests.py -k the_release_sends)
