@@ -1,7 +1,7 @@
 """A hub's cluster also has an edge of an earlier release, which knows nothing of reports_for (R18)."""
 import pytest
 from fleet import MINUTE
-from hub_fleet import HUB, HubFleet, hosts_paged
+from hub_fleet import HUB, HubFleet, hosts_paged, summary
 from hub_windows import AT_HUB, WINDOWS
 
 
@@ -51,3 +51,17 @@ def test_a_window_mutes_exactly_the_matching_alerts(tmp_path, programs, label, o
         f.wait(MINUTE)
         assert paged("After") == dict.fromkeys(destinations, AT_HUB)
         assert [f.muted("LateOldThenNew", edge) for edge in (old, new)] == [[], []]
+
+
+def test_an_alert_keeps_its_site_if_the_older_edge_reconnects_first(tmp_path, programs):
+    with HubFleet(str(tmp_path), "datacenter") as f:
+        f.other_programs["fra1/e1"] = programs
+        f.launch()
+        f.window("site=lon1")
+        f.cut(HUB)
+        f.post("PSUFailed", ["ams1", "lon1"], team="hardware")
+        assert {n.to for n in f.during(2 * MINUTE, "PSUFailed")} == {"standby"}
+        f.heal("fra1/e1")
+        f.wait(15)
+        f.heal(HUB)
+        assert summary(f.during(2 * MINUTE, "PSUFailed")) == [("ams1-ops", "page", ["ams1"])]

@@ -111,7 +111,7 @@ class HubFleet(Fleet):
             "share": {"enabled": True},
             "receivers": [{"name": "standby", "digest": False, "webhook_configs": [{"url": f"http://{self.address('receiver')}/standby"}]}],
             "standby": {"steps": [{"notify": [{"receiver": "standby", "user": self.standby_user}], "delay": "10m"}]}}
-        if site == HUB and f"{site}/{node}" not in self.other_programs:
+        if site == HUB and self.listed and f"{site}/{node}" not in self.other_programs:
             sections["reports_for"] = {"label": self.label, "sites": self.listed}
         return text + "".join(f"{key}: {json.dumps(value)}\n" for key, value in sections.items())
 

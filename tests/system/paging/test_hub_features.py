@@ -1,4 +1,6 @@
 """Rules, inhibition, the outage alarm, attachments and relays use the site that a hub's alert is about (R18)."""
+import shutil
+
 import pytest
 from fleet import MINUTE
 from hub_fleet import HUB, HubFleet, hosts_paged, summary
@@ -78,3 +80,16 @@ def test_a_relayed_alert_keeps_its_site(tmp_path):
         for node in f.globals:
             assert {i["title"]: (i["team"], i["affected_sites"]) for i in f.incidents(node) if i["team"] != "root"} == {
                 "DNSDown": ("db", ["ams1", "nyc1"]), "PSUFailed": ("lon1-ops", ["lon1"])}, node
+
+
+def test_the_list_of_a_replaced_edge_no_longer_applies(f):
+    f.launch()
+    f.listed = []
+    f.configure()
+    for edge in f.edges(HUB):
+        f.kill(edge)
+        shutil.rmtree(f.path("data-" + edge.replace("/", "-")))
+        f.start_edge(*edge.split("/"))
+    f.wait(2 * MINUTE)
+    f.post("PSUFailed", ["ams1"], team="hardware")
+    assert summary(f.during(MINUTE, "PSUFailed")) == [("root", "page", ["fra1"])]

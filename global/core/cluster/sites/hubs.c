@@ -69,16 +69,19 @@ bool hub_permits(const struct global_config *c, struct str hub, struct str site)
 }
 
 /* An edge that is older or not yet reconfigured would otherwise open a second incident for the hub,
- * and escape the windows of the alert's site. */
+ * and escape the windows of the alert's site. The peer may be silent, because either edge can be
+ * the first to reconnect after a partition. */
 static struct str site_by_peers_list(const struct stream *s, struct labels sent)
 {
-    const struct stream *peer;
+    const struct stream *peer, *best = NULL;
 
     TAILQ_FOREACH (peer, &s->site->streams, site_link) {
-        if (peer->hub.list.sites_n > 0 && stream_same_group(peer, s) && stream_live(peer))
-            return hub_sites_of_alert(&peer->hub.list, sent);
+        if (peer->hub.list.sites_n > 0 && stream_same_group(peer, s) &&
+            (best == NULL || (stream_live(peer) && !stream_live(best))) &&
+            !stream_is_replaced(peer))
+            best = peer;
     }
-    return STR_EMPTY;
+    return best != NULL ? hub_sites_of_alert(&best->hub.list, sent) : STR_EMPTY;
 }
 
 struct str hub_site_of(const struct global *g, const struct stream *s, struct labels sent,
