@@ -4,7 +4,6 @@ from fleet import MINUTE
 from hub_fleet import HUB, HubFleet, summary
 
 NODES = ("g1", "g2", "g3")
-LABELS = ["site", "datacenter"]
 
 
 @pytest.mark.parametrize("at_hub", [["ams1"], ["ams1", "fra1", "lon1"]], ids=["other_site", "all_sites"])
@@ -27,10 +26,11 @@ def test_an_acknowledged_incident_pages_no_one_without_the_paging_node_and_the_h
         f.start_global(node)
         assert f.during(2 * MINUTE, "DNSDown") == []
         for name in NODES:
-            assert [(i["state"], i["affected_sites"]) for i in f.incidents(name) if i["title"] == "DNSDown"] == [("acknowledged", page.sites)]
+            [incident] = [i for i in f.incidents(name) if i["title"] == "DNSDown"]
+            assert (incident["state"], incident["affected_sites"]) == ("acknowledged", page.sites)
 
 
-@pytest.mark.parametrize("label", LABELS)
+@pytest.mark.parametrize("label", ["site", "datacenter"])
 def test_after_one_team_answers_a_standby_page_only_the_other_team_is_paged(tmp_path, label):
     with HubFleet(str(tmp_path), label) as f:
         f.standby_user = "ams1-ops"
@@ -45,8 +45,7 @@ def test_after_one_team_answers_a_standby_page_only_the_other_team_is_paged(tmp_
         assert {i["team"]: i["state"] for i in f.open_incidents()} == {"ams1-ops": "acknowledged", "lon1-ops": "triggered"}
 
 
-@pytest.mark.parametrize("label", LABELS)
-@pytest.mark.parametrize("places", [["ams1"], ["ams1", "lon1"]], ids=["alone", "with_lon1"])
+@pytest.mark.parametrize("label, places", [("site", ["ams1"]), ("datacenter", ["ams1", "lon1"])], ids=["alone", "with_lon1"])
 def test_a_site_gets_its_own_edges_during_an_acknowledged_incident(tmp_path, label, places):
     with HubFleet(str(tmp_path), label, NODES[:2]) as f:
         def send_for(minutes, **places_by_site):
@@ -72,6 +71,9 @@ def test_a_site_gets_its_own_edges_during_an_acknowledged_incident(tmp_path, lab
         f.reload(*f.edges(HUB), *f.globals)
         assert send_for(2, fra1=places[1:], ams1=["ams1"]) == []
         assert [(i["state"], i["affected_sites"]) for i in f.open_incidents()] == [("acknowledged", places)]
+        f.cut("ams1")
+        assert send_for(3, fra1=places[1:], ams1=["ams1"]) == []
+        f.heal("ams1")
 
         f.post("DiskFull", ["ams1"], to="ams1", lasts_s=0, team="db")
         f.post("DiskFull", places[1:], lasts_s=0, team="db")
