@@ -67,7 +67,7 @@ target_link_options(unit_global_io_test_postgres_export PRIVATE -Wl,--wrap=write
 tocsin_unit_tests(daemon daemon)
 tocsin_unit_tests(cli cli)
 
-foreach(kind IN ITEMS tidy scenario sim/gossip sim/attachments compat fuzz system packages upgrade docs)
+foreach(kind IN ITEMS tidy scenario sim/gossip sim/attachments sim/hubs compat fuzz system packages upgrade docs)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt)
         add_subdirectory(${kind})
     endif()

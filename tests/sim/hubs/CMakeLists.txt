@@ -1,0 +1,12 @@
+add_executable(sim_hubs main.c story.c)
+target_link_libraries(sim_hubs PRIVATE sim_lib)
+
+set(seeds 2)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    set(seeds 20)
+    if("$ENV{TOCSIN_LONG}" STREQUAL "1")
+        set(seeds 500)
+    endif()
+endif()
+add_test(NAME sim_hubs COMMAND sim_hubs 1 ${seeds})
+set_tests_properties(sim_hubs PROPERTIES LABELS sim TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
