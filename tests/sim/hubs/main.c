@@ -64,13 +64,14 @@ static const struct message *first_difference(struct outcome runs[2], bool *ret_
 int main(int argc, char **argv)
 {
     bool trace = argc == 4 && strcmp(argv[3], "--trace") == 0;
+    bool has_faults = argc != 4 || strcmp(argv[3], "--no-faults") != 0;
     struct outcome total = {.mapped = 0};
     unsigned failed = 0;
     uint64_t first, last;
 
-    if (argc != 3 + trace || !str_to_u64(str_from(argv[1]), &first) ||
+    if (argc != 3 + (trace || !has_faults) || !str_to_u64(str_from(argv[1]), &first) ||
         !str_to_u64(str_from(argv[2]), &last)) {
-        (void)fprintf(stderr, "usage: sim_hubs FIRST_SEED LAST_SEED [--trace]\n");
+        (void)fprintf(stderr, "usage: sim_hubs FIRST_SEED LAST_SEED [--trace | --no-faults]\n");
         return 2;
     }
     for (uint64_t seed = first; seed <= last; seed++) {
@@ -78,17 +79,17 @@ int main(int argc, char **argv)
         bool is_mapped = false;
 
         for (int k = 0; k < 2; k++)
-            runs[k] = story_play(seed, k == 1, trace);
+            runs[k] = story_play(seed, k == 1, has_faults, trace);
         const struct message *m = first_difference(runs, &is_mapped);
+        bool is_known = has_faults && is_known_difference(seed);
 
         if (m != NULL)
             printf("seed %lu at %ld ms: only %s the mapping: %s%s\n", seed, m->at_ms,
-                   is_mapped ? "with" : "without", m->text,
-                   is_known_difference(seed) ? " (known)" : "");
+                   is_mapped ? "with" : "without", m->text, is_known ? " (known)" : "");
         if (runs[0].is_stuck || runs[1].is_stuck)
             printf("seed %lu: virtual time stopped advancing\n", seed);
         (void)fflush(stdout);
-        failed += (m != NULL && !is_known_difference(seed)) || runs[0].is_stuck || runs[1].is_stuck;
+        failed += (m != NULL && !is_known) || runs[0].is_stuck || runs[1].is_stuck;
         total.messages.n += runs[1].messages.n;
         total.mapped += runs[1].mapped;
         total.standby_pages += runs[1].standby_pages;

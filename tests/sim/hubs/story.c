@@ -315,7 +315,7 @@ static void schedule(struct sim *s, sim_event_fn fn, int64_t count, uint64_t cho
     }
 }
 
-struct outcome story_play(uint64_t seed, bool has_mapping, bool trace)
+struct outcome story_play(uint64_t seed, bool has_mapping, bool has_faults, bool trace)
 {
     static const struct sim_setup setup = {.add_global_yml = add_global_yml,
                                            .add_standby_yml = add_standby_yml,
@@ -335,7 +335,7 @@ struct outcome story_play(uint64_t seed, bool has_mapping, bool trace)
     schedule(s, on_change, rand_between(r, 8, 40), PLACES);
     schedule(s, on_answer, rand_between(r, 2, 12), 2);
     schedule(s, on_silence, rand_between(r, 0, 2), PLACES);
-    schedule(s, on_fault, rand_between(r, 0, 4), 1);
+    schedule(s, on_fault, has_faults ? rand_between(r, 0, 4) : 0, 1);
     sim_schedule(s, 30 * MS_PER_S, on_resend);
     sim_run_until(s, END_S * MS_PER_S);
     story.outcome.is_stuck = s->stuck;

@@ -23,4 +23,4 @@ struct outcome {
 };
 
 /* The caller must clear the outcome's messages. */
-struct outcome story_play(uint64_t seed, bool has_mapping, bool trace);
+struct outcome story_play(uint64_t seed, bool has_mapping, bool has_faults, bool trace);
