@@ -1250,7 +1250,11 @@ paths:
                           type: object
                           description: The latest update.
                           properties: {text: *text, by: *text, at: *time}
-                  sites: {type: array, items: {$ref: "#/components/schemas/Site"}}
+                  sites: {type: array, description: The sites that have edges., items: {$ref: "#/components/schemas/Site"}}
+                  sites_without_edges:
+                    type: array
+                    description: The sites that only hubs report for. They are neither reachable nor unreachable.
+                    items: {$ref: "#/components/schemas/SiteWithoutEdges"}
   /api/v1/sites/{site}:
     delete:
       operationId: retireSite
@@ -2247,11 +2251,17 @@ components:
         granted_by: {type: string, description: The edge that assigns paging duty.}
         unreachable_since: *time
         last_standby_page_at: *time
-        alerts:
+        hubs: &site_hubs
+          type: array
+          description: The other sites that report for this site.
+          items: {type: object, required: [site, reachable], properties: {site: *text, reachable: {type: boolean}}}
+        alerts: &site_alerts
           type: object
-          description: The number of active forwarded and local alerts for each known severity and `other`, and of `suppressed` alerts.
+          description: >-
+            The number of active forwarded and local alerts for each known severity and `other`, and of `suppressed` alerts.
+            An alert counts for the site that it is about. The omitted alerts of a hub count for no site.
           additionalProperties: *integer
-        worst_alerts:
+        worst_alerts: &worst_alerts
           type: array
           description: >-
             Up to 3 names of active forwarded and local alerts, ordered by severity and then by the number of alerts.
@@ -2261,9 +2271,9 @@ components:
             properties:
               alertname: {type: string, description: The first 200 bytes of the name.}
               severity: {type: string, description: A known severity or `other`.}
-        local:
+        local: &site_local
           type: object
-          description: The local alerts and silences that the site shares.
+          description: The local alerts and silences that the site shares. A site without edges has the state of its hub.
           properties:
             state: &sharing_state {type: string, enum: ["off", no_data, over_limit, stale, partial, current]}
             age_ms: {type: integer, description: The value is -1 if there is no data.}
@@ -2297,3 +2307,12 @@ components:
               cursor: {type: integer, description: The newest alert update that this node has received.}
               high: {type: integer, description: The newest alert update on the edge.}
               firing: {<<: *integer, description: The number of firing alerts.}
+    SiteWithoutEdges:
+      type: object
+      required: [site, hubs]
+      properties:
+        site: *text
+        hubs: *site_hubs
+        alerts: *site_alerts
+        worst_alerts: *worst_alerts
+        local: *site_local

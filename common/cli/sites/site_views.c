@@ -4,6 +4,7 @@
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/time_args.h"
+#include "common/cli/sites/site_list.h"
 
 #define SITES_PATH "/api/v1/sites?local=true"
 
@@ -86,7 +87,7 @@ static int worst_first(const void *left, const void *right)
     return str_cmp(am_text_of(*a, "site"), am_text_of(*b, "site"));
 }
 
-static void print_overview(struct json_object *sites, struct json_object *counts)
+static void print_overview(struct json_object *response, struct json_object *counts)
 {
     static const struct object_column columns[] = {
         {"SITE", {"site"}},
@@ -97,15 +98,17 @@ static void print_overview(struct json_object *sites, struct json_object *counts
         {"OTHER", {"other"}},
         {"SUPPRESSED", {"suppressed"}},
         {"LOCAL DATA", {"local"}},
+        {"HUB", {"hub"}},
     };
-    struct json_object *rows = json_object_new_array();
+    struct json_object *sites = site_list_of(response), *rows = json_object_new_array();
 
     JSON_EACH (sites, site)
         add_site(rows, site.o, counts);
     json_object_array_sort(rows, worst_first);
-    objects_print_table(rows, columns, ARRAY_SIZE(columns),
+    objects_print_table(rows, columns, ARRAY_SIZE(columns) - !site_list_has_hub(sites),
                         "no site has connected to this global node");
     json_object_put(rows);
+    json_object_put(sites);
 }
 
 static int run_overview(const struct cli_args *a)
@@ -120,7 +123,7 @@ static int run_overview(const struct cli_args *a)
     if (http.json)
         objects_print_json(&sites);
     else
-        print_overview(am_list_of(sites.json, "sites"), counts.json);
+        print_overview(sites.json, counts.json);
     return 0;
 }
 
@@ -158,6 +161,13 @@ static int show_list(const struct cli_args *a, struct buf *path, const char *kin
         return cli_fail("%s", err.text);
     JSON_EACH (am_list_of(sites.json, "sites"), site) {
         if (wanted != NULL && !str_eq_c(am_text_of(site.o, "site"), wanted))
+            continue;
+        is_known = true;
+        warn_about_site(site.o, kind);
+    }
+    /* Without --site, the warning about a hub covers all of its sites. */
+    JSON_EACH (am_list_of(sites.json, "sites_without_edges"), site) {
+        if (is_known || !str_eq_c(am_text_of(site.o, "site"), wanted))
             continue;
         is_known = true;
         warn_about_site(site.o, kind);
@@ -302,7 +312,8 @@ static const struct cli_command commands[] = {
         .text = "Counts the alerts that page and the local alerts that the sites share.\n"
                 "Unreachable sites come first, then those with the most TRIGGERED incidents.\n"
                 "CRITICAL includes the severities \"page\" and \"error\". If LOCAL DATA is not\n"
-                "\"current\", the site may have more alerts.\n\n"
+                "\"current\", the site may have more alerts. HUB is shown if a hub reports for a\n"
+                "site. REACHABLE is empty for a site without edges.\n\n"
                 "Example:\n"
                 "  tocsinctl sites overview",
         .sets = {CLI_SET(cli_http_options)},

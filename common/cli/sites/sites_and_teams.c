@@ -4,6 +4,7 @@
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
+#include "common/cli/sites/site_list.h"
 #include "common/cli/sites/site_retire.h"
 #include "common/core/model/cert_identity.h"
 
@@ -58,10 +59,10 @@ static bool has_groups(struct json_object *rows)
     return false;
 }
 
-static void print_sites(struct json_object *sites)
+static void print_sites(struct json_object *response)
 {
     bool compact = table_is_compact(stdout);
-    struct json_object *rows = flatten(sites);
+    struct json_object *sites = site_list_of(response), *rows = flatten(sites);
     const struct object_column columns[] = {
         {"SITE", {"site"}},
         {"STATE", {"state"}},
@@ -73,13 +74,15 @@ static void print_sites(struct json_object *sites)
         {"ASSIGNED BY", {"granted_by"}, .kind = TABLE_INTERNAL},
         {"SPOOL POSITION", {"cursor"}, .kind = TABLE_INTERNAL},
         {"GROUP", {"group"}, .kind = has_groups(rows) ? TABLE_TEXT : TABLE_INTERNAL},
+        {"HUB", {"hub"}},
     };
 
     for (size_t i = 0; compact && i < json_object_array_length(rows); i++)
         format_last_seen(json_object_array_get_idx(rows, i));
-    objects_print_table(rows, columns, ARRAY_SIZE(columns),
+    objects_print_table(rows, columns, ARRAY_SIZE(columns) - !site_list_has_hub(sites),
                         "no site has connected to this global node");
     json_object_put(rows);
+    json_object_put(sites);
 }
 
 static void print_teams(struct json_object *teams)
@@ -95,7 +98,7 @@ static void print_teams(struct json_object *teams)
 
 static int run_sites(const struct cli_args *a)
 {
-    return objects_show(a, "/api/v1/sites", "sites", print_sites);
+    return objects_show(a, "/api/v1/sites", NULL, print_sites);
 }
 
 static int run_teams(const struct cli_args *a)
@@ -111,6 +114,8 @@ static const struct cli_command commands[] = {
                 "reporting to the global node, and \"silent\" if the site is unreachable.\n\n"
                 "PAGING DUTY is the global node that sends pages for the site. LAST SEEN is\n"
                 "\"unknown\" or -1 if the edge has not connected since the global node started.\n\n"
+                "HUB is shown if a hub reports for a site. A site without edges has one row and\n"
+                "no STATE, because it is neither reachable nor unreachable.\n\n"
                 "GROUP is the edge group in the edge's certificate. On a terminal, this column\n"
                 "is hidden by default if all edges belong to the group \"main\".\n\n"
                 "On a terminal, use -o extended to see three more columns. ASSIGNED BY is the\n"

@@ -427,7 +427,7 @@ function choose(name, value) {
 async function scopeParts(address) {
   const scope = await loadScope(), site = chosen(address, "site");
   return [scopeMenus(scope, name => chosen(address, name), choose, [["kind", [["", "All alerts"], ["paging", "Only forwarded"], ["local", "Only local"]]]]),
-    sharingNotice(address.get("kind") === "paging" ? [] : scope.sites.filter(s => !site || s.site === site), "alerts")];
+    sharingNotice(address.get("kind") === "paging" ? [] : scope.sites, site, "alerts")];
 }
 
 /**

@@ -12,6 +12,7 @@ import { duration, scheduleLink, teamLink } from "../lib/paging_text.js";
 import { openCalendar } from "../schedules/schedule_dialogs.js";
 import { absenceText, loadGroups, openGroup, removedBanners } from "../schedules/schedule_groups.js";
 import { myZone } from "../schedules/schedule_period.js";
+import { allSites } from "../status/sharing.js";
 import { healthBadge, healthSummary, worstFirst } from "../status/sites.js";
 import { timeDistance, when } from "../lib/times.js";
 import { button, emptyState, heading, padded, panel, stat, table } from "../lib/ui.js";
@@ -110,15 +111,16 @@ export async function homeView(run) {
   const ownTeams = shifts ? await loadTeams([...shifts.roles.map(r => r.team), ...me.teams]) : [];
   /** @type {[HTMLElement[] | HTMLElement, import("../incidents/open_counts.js").OpenCounts, import("../status/sites.js").SiteList,
    *   import("../schedules/schedule_groups.js").Group[], HTMLElement | ""]} */
-  const [incidents, counts, { sites, outages }, absences, contacts] = await Promise.all([
+  const [incidents, counts, list, absences, contacts] = await Promise.all([
     me.is_user ? incidentPanels(ownTeams, run) : incidentPanel("Open incidents", {}, "Incidents appear here when critical alerts fire.", run),
     loadOpenCounts(), callApi("api/v1/sites"), me.is_user ? loadGroups({}) : [], me.is_user ? contactsPanel(me) : ""]);
+  const sites = allSites(list);
   const teams = me.teams.flatMap((name, n) => [n ? ", " : me.teams.length > 1 ? "Your teams: " : "Your team: ", teamLink(name)]);
   document.title = `${counts.triggered ? `● ${counts.triggered} · ` : ""}Home`;
   return [
     heading("Home", { ...(teams.length ? { about: teams } : {}), news: `${counts.triggered} triggered, ${counts.acknowledged} acknowledged, ${healthSummary(sites)}` }),
-    element("div", { class: "home-top" }, shifts ? onCallCard(shifts, ownTeams) : notAUserCard(me.name), totals(counts, sites)),
-    ...outagePanel(outages),
+    element("div", { class: "home-top" }, shifts ? onCallCard(shifts, ownTeams) : notAUserCard(me.name), totals(counts, list.sites)),
+    ...outagePanel(list.outages),
     ...[incidents].flat(),
     shifts ? element("div", { class: "two" }, element("div", {}, shiftsPanel(shifts, absences), sitesPanel(sites)), contacts) : sitesPanel(sites),
   ];

@@ -45,8 +45,8 @@ export function unfilteredAddress(asked) {
 export async function loadChoices(onLoad) {
   if (edge || performance.now() - choicesLoadedAt < CHOICES_MAX_AGE_MS) return;
   try {
-    const [{ teams }, { sites }] = await Promise.all([callApi("api/v1/targets"), callApi("api/v1/sites")]);
-    choices = { teams: teams.sort(), sites: sites.map((/** @type {{site: string}} */ one) => one.site).sort() };
+    const [{ teams }, list] = await Promise.all([callApi("api/v1/targets"), callApi("api/v1/sites")]);
+    choices = { teams: teams.sort(), sites: [...list.sites, ...list.sites_without_edges || []].map(one => one.site).sort() };
     choicesLoadedAt = performance.now();
     onLoad();
   } catch {

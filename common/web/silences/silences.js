@@ -168,7 +168,7 @@ export async function silences(address, act) {
     tabs([{ text: "Active and pending", href: `#/silences?${new URLSearchParams(others)}`, current: !showsExpired, count: open.length },
       { text: "Expired", href: `#/silences?${new URLSearchParams([...others, ["expired", "true"]])}`, current: showsExpired, count: expired.length }]),
     ...(all.length > 1 || words ? [search(address)] : []),
-    ...(choices && !showsExpired ? [scopeMenus(choices, name => address.get(name) || "", choose), sharingNotice(choices.sites.filter(s => !site || s.site === site), "silences")] : []),
+    ...(choices && !showsExpired ? [scopeMenus(choices, name => address.get(name) || "", choose), sharingNotice(choices.sites, site, "silences")] : []),
     shown.length ? silenceTable(shown.slice(0, MAX_SHOWN), act) : noSilences(address),
     element("p", { class: "list-end" }, shown.length > MAX_SHOWN ? `${count(shown.length - MAX_SHOWN, "more silence")} not shown. Search to narrow the list.` : "",
       omitted && !showsExpired ? ` ${count(omitted, "more local silence")} could not be listed or searched. Select a site, or open its edge.` : ""),

@@ -19,13 +19,22 @@ const PROBLEMS = { stale: "Out of date", no_data: "No data", over_limit: "Over t
 /** @type {{at: number, names: string[]} | undefined} */
 let teams;
 
+/**
+ * Returns the sites with edges and those that only a hub reports for.
+ * @param {import("./sites.js").SiteList} list
+ * @returns {Site[]}
+ */
+export function allSites({ sites, sites_without_edges: others = [] }) {
+  return [...sites, ...others.map(s => ({ ...s, streams: [] }))];
+}
+
 /** @returns {Promise<{sites: Site[], teams: string[]}>} */
 export async function loadScope() {
   const known = teams && performance.now() - teams.at < TEAMS_MAX_AGE_MS ? teams : undefined;
-  /** @type {[{sites: Site[]}, any]} */
-  const [{ sites }, loaded] = await Promise.all([callApi("api/v1/sites?local=true&alerts=false"), known || callApi("api/v1/teams")]);
+  /** @type {[import("./sites.js").SiteList, any]} */
+  const [list, loaded] = await Promise.all([callApi("api/v1/sites?local=true&alerts=false"), known || callApi("api/v1/teams")]);
   teams = known || { at: performance.now(), names: loaded.teams.map((/** @type {{name: string}} */ t) => t.name).sort() };
-  return { sites: sites.sort((a, b) => a.site.localeCompare(b.site)), teams: teams.names };
+  return { sites: allSites(list).sort((a, b) => a.site.localeCompare(b.site)), teams: teams.names };
 }
 
 /** @param {string} name */
@@ -56,11 +65,13 @@ export function sharingState({ local }) {
 
 /**
  * Names the sites whose data is missing, old or shortened, so that a short list is not mistaken for good news.
- * @param {Site[]} sites
+ * @param {Site[]} all
+ * @param {string | null | undefined} site The selected site. Without one, a hub stands for the sites that it reports for.
  * @param {"alerts" | "silences"} kind
  * @returns {HTMLElement}
  */
-export function sharingNotice(sites, kind) {
+export function sharingNotice(all, site, kind) {
+  const sites = all.filter(s => site ? s.site === site : s.state);
   /** @type {(label: string, some: Site[]) => (Node | string)[]} */
   const sentence = (label, some) => some.length ? [` ${label}: `, ...some.slice(0, MAX_NAMED).flatMap((s, n) => [n ? ", " : "",
     element("a", { href: `#/sites/${s.site}` }, s.site), s.local?.state === "stale" ? ` (${elapsed(s.local.age_ms)} old)` : ""]),

@@ -4,23 +4,25 @@ import { outageList, outagePanel } from "../incidents/open_outages.js";
 import * as matchers from "../lib/matchers.js";
 import { ApiError, callApi, count, element } from "../lib/page.js";
 import { scope } from "../silences/silence_preview.js";
-import { SEVERITIES, elapsed, nodeLink, severityTone, sharingState, topAlerts } from "./sharing.js";
+import { SEVERITIES, allSites, elapsed, nodeLink, severityTone, sharingState, topAlerts } from "./sharing.js";
 import { timeDistance, when } from "../lib/times.js";
 import { badge, button, dialog, emptyState, facts, field, heading, padded, panel, personLink, table } from "../lib/ui.js";
 
 /**
+ * A site without edges has no `state`, `reachable` or `duty_holder`.
  * @typedef {{node: string, group: string, live: boolean, reachable?: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number,
  *   url?: string, sharing?: string}} Edge
- * @typedef {{site: string, state: string, reachable?: boolean, duty_holder: string, unreachable_since?: string,
+ * @typedef {{site: string, state?: string, reachable?: boolean, duty_holder?: string, unreachable_since?: string, hubs?: {site: string, reachable: boolean}[],
  *   last_standby_page_at?: string, streams: Edge[], alerts?: Record<string, number>, local?: import("./sharing.js").Sharing,
  *   worst_alerts?: {alertname: string, severity: string}[], roster?: {user: string, schedule?: string}[]}} Site
- * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[],
+ * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[], sites_without_edges?: Omit<Site, "streams">[],
  *   outages?: import("../incidents/open_outages.js").Outage[]}} SiteList
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Maintenance
  * @typedef {{list: SiteList, silences: Maintenance[], counts: import("../incidents/open_counts.js").OpenCounts}} Overview
  */
 
-const MAX_CARDS = 6, MAX_CARDS_ABOVE_TABLE = 3, MAX_NAMES_ON_CARD = 3;
+const MAX_CARDS = 6, MAX_CARDS_ABOVE_TABLE = 3, MAX_NAMES_ON_CARD = 3, MAX_LINKED = 8;
+const WITHOUT_EDGES = "This site has no edges, so only a heartbeat monitor at its hub can detect its loss.";
 const UNSUPPRESSED = { silenced: "false", inhibited: "false", muted: "false" };
 
 /**
@@ -34,11 +36,16 @@ function edgesOf(s) {
 }
 
 /**
- * Returns whether any global node is in contact with the site. Older nodes report only their own view.
+ * Returns whether the site has edges, and no global node is in contact with them. Older nodes report only their own view.
  * @param {Site} s
  */
-function isReachable(s) {
-  return s.reachable ?? s.state === "live";
+function isUnreachable(s) {
+  return !!s.state && !(s.reachable ?? s.state === "live");
+}
+
+/** @param {Site} s */
+function lostHubs({ hubs = [] }) {
+  return hubs.filter(hub => !hub.reachable).map(hub => hub.site);
 }
 
 /** @param {Edge} e */
@@ -57,11 +64,11 @@ function lostBadge(edges) {
 }
 
 /**
- * Returns 0 for an unreachable site, 1 for a site with an unreachable edge, and 2 for a healthy site.
+ * Returns 0 for an unreachable site, 1 for a site with an unreachable edge or hub, and 2 for any other site.
  * @param {Site} s
  */
 function health(s) {
-  return !isReachable(s) ? 0 : edgesOf(s).some(isLost) ? 1 : 2;
+  return isUnreachable(s) ? 0 : edgesOf(s).some(isLost) || lostHubs(s).length ? 1 : 2;
 }
 
 /**
@@ -72,7 +79,7 @@ function health(s) {
 export function worstFirst(all, counts) {
   const ranked = all.map(s => {
     const open = counts?.of("site", s.site), [critical, page, error, warning] = SEVERITIES.map(name => s.alerts?.[name]);
-    return { s, keys: [!isReachable(s), open?.triggered, open?.acknowledged, health(s) === 1, critical, page, error, s.local?.state !== "current", warning] };
+    return { s, keys: [isUnreachable(s), open?.triggered, open?.acknowledged, health(s) === 1, critical, page, error, s.local?.state !== "current", warning] };
   });
   return ranked.sort((a, b) => a.keys.map((key, n) => Number(b.keys[n] || 0) - Number(key || 0)).find(d => d) || a.s.site.localeCompare(b.s.site)).map(({ s }) => s);
 }
@@ -80,13 +87,16 @@ export function worstFirst(all, counts) {
 /** @param {Site} s */
 export function healthBadge(s) {
   if (health(s) === 0) return lostBadge(s.streams);
-  if (s.state !== "live") return badge("Reachable from another node", "warning", "warning");
+  if (s.state === "silent") return badge("Reachable from another node", "warning", "warning");
+  if (lostHubs(s).length) return badge(`Hub ${lostHubs(s).join(", ")} unreachable`, "warning", "warning");
+  if (!s.state) return badge(`Via ${s.hubs?.map(hub => hub.site).join(", ")}`, "neutral");
   return health(s) === 1 ? badge(`${count(edgesOf(s).filter(isLost).length, "edge")} unreachable`, "warning", "warning") : badge("Reachable", "fine", "check");
 }
 
 /** @param {Site[]} all */
 export function healthSummary(all) {
-  const unreachable = all.filter(s => !isReachable(s)).length;
+  const unreachable = all.filter(isUnreachable).length, others = all.filter(s => !s.state).length;
+  if (others) return `${count(all.length, "site")} (${others} without edges)${unreachable ? `, ${unreachable} unreachable` : ""}`;
   return unreachable ? `${unreachable} of ${count(all.length, "site")} unreachable` : count(all.length, "site");
 }
 
@@ -113,7 +123,7 @@ function edgeLine(e, s) {
  * @param {Site} s
  */
 function standby(s) {
-  if (!isReachable(s)) return ["Unknown. If standby is configured, the site's edges page on their own."];
+  if (isUnreachable(s)) return ["Unknown. If standby is configured, the site's edges page on their own."];
   const state = s.duty_holder ? "Not on standby" : "Possible until a global node has paging duty";
   return s.last_standby_page_at ? [state, element("div", { class: "soft" }, "Last page on standby: ", when(s.last_standby_page_at))] : [state];
 }
@@ -191,6 +201,12 @@ function silenceCounts({ site, local }, silences) {
   return text && element("a", { href: `#/silences?site=${site}` }, text);
 }
 
+/** @param {string[]} names */
+function siteLinks(names) {
+  return [...names.slice(0, MAX_LINKED).flatMap((name, n) => [n ? ", " : "", element("a", { href: `#/sites/${name}` }, name)]),
+    names.length > MAX_LINKED ? ` and ${names.length - MAX_LINKED} more` : ""];
+}
+
 /**
  * @param {Site} s
  * @param {Overview} overview
@@ -199,13 +215,16 @@ function silenceCounts({ site, local }, silences) {
 function siteFacts(s, { list, silences, counts }, brief) {
   const peers = s.local?.state === "no_data" ? otherNodes(list, `sites/${s.site}`) : [];
   /** @type {[string, ...(Node | string)[]][]} */
-  const rows = s.unreachable_since && !isReachable(s) ? [["Since", when(s.unreachable_since)]] : [];
+  const rows = s.unreachable_since && isUnreachable(s) ? [["Since", when(s.unreachable_since)]] : [];
+  const served = allSites(list).filter(other => other.hubs?.some(hub => hub.site === s.site)).map(other => other.site).sort();
+  if (s.hubs) rows.push([s.state ? "Also via hub" : "Hub", ...siteLinks(s.hubs.map(hub => hub.site))]);
+  if (served.length) rows.push(["Hub for", ...siteLinks(served)]);
   if (s.roster?.length) rows.push(["Roster", ...s.roster.map(r => element("div", {}, personLink(r.user), " ", element("small", {}, r.schedule || "")))]);
   rows.push(["Incidents", openCountLinks(counts, "site", s.site) || "None active"], ["Alerts", alertCounts(s)],
     ["Silences", silenceCounts(s, silences) || "None known"]);
   if (!brief || s.local?.state !== "current")
     rows.push(["Local alerts", ...sharingState(s), peers.length ? element("div", {}, "Another node may have them: ", ...peers) : ""]);
-  if (!brief) rows.push(["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);
+  if (!brief && s.state) rows.push(["Paging duty", s.duty_holder || "No global node"], ["Standby", ...standby(s)]);
   return facts([...rows, ...silences.filter(m => m.state !== "expired" && m.matchers === `{site="${s.site}"}`).map(maintenance)]);
 }
 
@@ -217,18 +236,19 @@ function siteFacts(s, { list, silences, counts }, brief) {
 async function sitePanel(s, overview, alone) {
   const filter = `site="${s.site}"`, { list } = overview;
   // The card of a healthy site leaves paging duty, standby and the edges to the site's own view.
-  const brief = !alone && health(s) === 2 && s.state === "live" && !!s.duty_holder;
+  const brief = !alone && health(s) === 2 && (!s.state || s.state === "live" && !!s.duty_holder);
+  const isCutOff = s.state ? isUnreachable(s) : lostHubs(s).length === s.hubs?.length;
   const view = { filter, ...(brief ? UNSUPPRESSED : {}) };
-  const alerts = await topAlerts({ ...view, newest_first: String(!isReachable(s)) }, view, alone ? undefined : MAX_NAMES_ON_CARD).catch(() => undefined);
+  const alerts = await topAlerts({ ...view, newest_first: String(isCutOff) }, view, alone ? undefined : MAX_NAMES_ON_CARD).catch(() => undefined);
   return panel(s.site, [
     ...outageList((list.outages || []).filter(o => o.sites.includes(s.site))),
     padded(siteFacts(s, overview, brief)),
-    ...(alerts ? [element("h3", {}, isReachable(s) ? "Most severe alerts" : "Last known alerts, newest first"), alerts] : []),
-    brief ? "" : element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),
+    ...(alerts ? [element("h3", {}, isCutOff ? "Last known alerts, newest first" : "Most severe alerts"), alerts] : []),
+    brief || !s.state ? "" : element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),
     element("div", { class: "panel-foot spread" },
-      alertsLink(s, isReachable(s) ? "" : "button first"),
+      alertsLink(s, isUnreachable(s) ? "button first" : ""),
       brief ? element("a", { class: "soft", href: `#/sites/${s.site}`, "aria-label": `Details of ${s.site}` }, "Details") : "",
-      s.state === "live" || isReachable(s) ? "" : button("Retire", () => confirmRetire(s.site, list),
+      s.state === "live" || !isUnreachable(s) ? "" : button("Retire", () => confirmRetire(s.site, list),
         { denied: list.denied.retire, attributes: { id: `retire-${s.site}`, class: "retire", "aria-haspopup": "dialog", "aria-label": `Retire ${s.site}` } })),
   ], healthBadge(s));
 }
@@ -254,12 +274,12 @@ function siteTable(all, { silences, counts }) {
 export async function sites(name) {
   /** @type {[SiteList, {silences: Maintenance[]}, Overview["counts"]]} */
   const [list, { silences }, counts] = await Promise.all([callApi("api/v1/sites?local=true"), callApi("api/v1/silences"), loadOpenCounts()]);
-  const overview = { list, silences, counts }, all = worstFirst(list.sites.filter(s => !name || s.site === name), counts);
+  const overview = { list, silences, counts }, all = worstFirst(allSites(list).filter(s => !name || s.site === name), counts);
   if (name && !all.length) throw new ApiError(404, "Site not found. A site appears when its first edge connects to this node.");
-  const summary = healthSummary(all), unreachable = all.filter(s => !isReachable(s)), many = all.length > MAX_CARDS;
+  const summary = healthSummary(all), unreachable = all.filter(isUnreachable), many = all.length > MAX_CARDS;
   const cards = await Promise.all((many ? unreachable.slice(0, MAX_CARDS_ABOVE_TABLE) : all).map(s => sitePanel(s, overview, !!name)));
   document.title = name || `${unreachable.length ? `● ${unreachable.length} unreachable · ` : ""}Sites`;
-  return [name ? heading(`Site ${name}`, { parent: ["Sites", "#/sites"], about: [`As seen from ${list.node}`] })
+  return [name ? heading(`Site ${name}`, { parent: ["Sites", "#/sites"], about: [all[0]?.state ? `As seen from ${list.node}` : WITHOUT_EDGES] })
     : heading("Sites", { about: [`${summary}, as seen from ${list.node}`], news: summary }),
   ...(many ? outagePanel(list.outages) : []),
   all.length ? element("div", { class: "sites" }, ...cards) : emptyState("server", "No sites yet", "A site appears here when its first edge connects to this node."),

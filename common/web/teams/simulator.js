@@ -2,6 +2,7 @@
 import { parse, split } from "../lib/matchers.js";
 import { ApiError, callApi, element } from "../lib/page.js";
 import { isCurrent } from "../frame/places.js";
+import { allSites } from "../status/sharing.js";
 import { simulationResult } from "./simulator_result.js";
 import { emptyState, field, refreshView, select, sentence, tabs } from "../lib/ui.js";
 
@@ -99,8 +100,7 @@ function form(base, asked, example, sites) {
  */
 export async function simulator(base, asked, owns, team) {
   const address = location.hash, example = ['alertname="Example"', 'severity="critical"', ...split(owns).filter(parseLabel)].join(", ");
-  /** @type {{sites: {site: string}[]}} */
-  const { sites } = await callApi("api/v1/sites");
+  const sites = allSites(await callApi("api/v1/sites"));
   const input = form(base, asked, example, sites.map(s => s.site));
   if (!asked.has("labels")) return [input, emptyState("route", "Enter the labels of an alert", "The simulation shows who would be paged and when. It sends no pages.")];
   if (last?.address !== address || !isCurrent()) last = { address, result: await simulate(asked) };

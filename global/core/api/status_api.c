@@ -63,7 +63,9 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
     struct http_params q = http_query_parse(r->query, out_arena(out));
     bool local = http_param_bool(&q, "local", false);
     struct json_writer *w = response_begin(out);
+    struct site_summaries summaries;
 
+    site_summaries_init(&summaries, g, local, http_param_bool(&q, "alerts", true));
     response_put_globals(w, g);
     json_key_object(w, "denied");
     response_put_denial(w, g, r, "retire", "DELETE", STR("/api/v1/sites/any"), out_arena(out));
@@ -85,8 +87,7 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
         if (s->silent && s->since_wall_ms > 0)
             json_put_time(w, "unreachable_since", s->since_wall_ms);
         put_last_standby(w, s);
-        if (local)
-            site_summary_put(w, g, s, http_param_bool(&q, "alerts", true));
+        site_summary_put(w, g, &summaries, s);
         json_key_array(w, "streams");
         TAILQ_FOREACH (st, &s->streams, site_link)
             add_stream(w, g, st, local);
@@ -94,6 +95,8 @@ void sites_list(struct global *g, const struct engine_request *r, struct out *ou
         json_close_object(w);
     }
     json_close_array(w);
+    site_summaries_put_without_edges(w, g, &summaries);
+    site_summaries_clear(&summaries);
     out_reply_json(out, r->id, 200, json_finish(w));
 }
 

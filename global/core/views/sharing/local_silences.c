@@ -44,15 +44,30 @@ bool silence_filter_passes(const struct global *g, const struct silence_filter *
                             silence_teams(node_config(g), s, a)));
 }
 
+/* Compares all labels except the site. */
 static bool agrees(struct labels wanted, struct labels fixed)
 {
     LABELS_EACH (&wanted, it) {
         struct str value = labels_get(fixed, it->name);
 
-        if (value.n > 0 && !str_eq(value, it->value))
+        if (value.n > 0 && !str_eq(value, it->value) && !str_eq_c(it->name, "site"))
             return false;
     }
     return true;
+}
+
+/* A hub's silence can apply to all of its sites, unless it requires one value of the hub's label.
+ */
+static bool may_affect_site(const struct global *g, const struct stream *s, struct labels fixed,
+                            struct str site)
+{
+    struct str own = str_from(s->site->name);
+
+    if (site.n == 0)
+        return true;
+    if (labels_get(fixed, s->hub.list.label).n > 0)
+        return str_eq(site, hub_site_of(g, s, fixed, hub_sites_of_alert(&s->hub.list, fixed)));
+    return str_eq(site, own) || hub_permits(node_config(g), own, site);
 }
 
 struct listing {
@@ -67,7 +82,8 @@ static void add_record(struct json_writer *w, const struct global *g, const stru
     struct unpacked_record unpacked;
     const struct snapshot_record *r = snapshot_entry_unpack(at->entry, &unpacked);
 
-    if (!agrees(l->filter->labels, r->labels))
+    if (!agrees(l->filter->labels, r->labels) ||
+        !may_affect_site(g, at->stream, r->labels, labels_get(l->filter->labels, STR("site"))))
         return;
     l->omitted += r->omitted;
     if (r->kind != SNAPSHOT_SILENCE || r->ends_wall_ms <= node_now(g).wall_ms)

@@ -92,9 +92,11 @@ static void apply_changes(const struct global *g, const struct stream *s,
     for (size_t i = 0; i < p->records_n; i++) {
         struct snapshot_record r = p->records[i];
 
-        r.labels = labels_at_site(a, r.labels,
-                                  r.kind == SNAPSHOT_ALERT ? hub_site_of(g, s, r.labels, r.for_site)
-                                                           : str_from(s->site->name));
+        /* A hub's silences and omitted alerts can be about any of its sites. */
+        if (r.kind == SNAPSHOT_ALERT)
+            r.labels = labels_at_site(a, r.labels, hub_site_of(g, s, r.labels, r.for_site));
+        else if (!site_is_hub(node_config(g), str_from(s->site->name)))
+            r.labels = labels_at_site(a, r.labels, str_from(s->site->name));
         edge_snapshot_put(s->snapshot, &r);
     }
 }
