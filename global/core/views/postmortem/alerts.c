@@ -26,8 +26,13 @@ void postmortem_add_state(struct postmortem *p, struct postmortem_alert_state s,
     }
     s.text = arena_fmt(a, "%.*s%s", (int)utf8_truncated_length(buf_str(&text), LABELS_TEXT_MAX),
                        text.p, text.n > LABELS_TEXT_MAX ? "…" : "");
-    s.site = arena_str(a, s.site);
-    s.fp = labels_fingerprint(labels);
+    s.reporting_site = arena_str(a, s.reporting_site);
+    s.site = arena_str(a, labels_get(labels, STR("site")));
+    if (s.site.n == 0)
+        s.site = s.reporting_site;
+    /* While a site moves away from its hub, the two copies of an alert resolve separately. */
+    s.fp = labels_fingerprint(labels) ^
+           (str_eq(s.site, s.reporting_site) ? 0 : str_hash(s.reporting_site));
     *ARENA_PUSH(a, &p->states) = s;
 }
 
@@ -62,9 +67,10 @@ static void add_alert(struct postmortem *p, struct str line, struct arena *a)
     if (s.incident == NULL || json_view_parse_object(line, a, &o, NULL) < 0)
         return;
     row = json_view_find(o, STR("row"));
-    s.site = json_view_text(o, "site");
+    s.reporting_site = json_view_text(o, "site");
     /* An alarm has no site, and its alert only repeats the events of its incident. */
-    if (s.site.n == 0 || row == NULL || JSON_GET(row, NULL, INTO("firing", &s.firing)) < 0)
+    if (s.reporting_site.n == 0 || row == NULL ||
+        JSON_GET(row, NULL, INTO("firing", &s.firing)) < 0)
         return;
     labels = json_view_find(row, STR("labels"));
     v = ARENA_ARRAY(a, struct label, json_view_count(labels));
@@ -170,7 +176,8 @@ static void derive_alert(struct postmortem *p, const struct postmortem_alert_sta
 
         if (open == NULL && is_new) {
             open = ARENA_PUSH(p->request->arena, &p->firings);
-            *open = (struct postmortem_firing){s->site, add_change(p, s, true, ended_wall_ms),
+            *open = (struct postmortem_firing){s->site, s->reporting_site,
+                                               add_change(p, s, true, ended_wall_ms),
                                                s->incident->resolved_wall_ms, s != v};
         }
         if (open != NULL && !s->firing) {
@@ -217,7 +224,7 @@ static int64_t start_at_site(const struct postmortem *p, struct str site)
     int64_t wall_ms = p->incidents[0].opened_wall_ms;
 
     VEC_EACH (&p->firings, const struct postmortem_firing, f) {
-        if (f->from_wall_ms < wall_ms && str_eq(f->site, site))
+        if (f->from_wall_ms < wall_ms && str_eq(f->reporting_site, site))
             wall_ms = f->from_wall_ms;
     }
     return wall_ms;

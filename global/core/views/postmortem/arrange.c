@@ -58,6 +58,10 @@ static bool involves_site(const struct postmortem *p, struct str name)
         if (p->incidents[n].alarm_site.n > 0 && str_eq(p->incidents[n].alarm_site, name))
             return true;
     }
+    VEC_EACH (&p->firings, const struct postmortem_firing, f) {
+        if (str_eq(f->reporting_site, name))
+            return true;
+    }
     return find_site(p, name) != NULL;
 }
 

@@ -63,14 +63,15 @@ struct postmortem_lines {
 
 struct postmortem_alert_state {
     const struct postmortem_incident *incident;
-    struct str site, text;
+    struct str reporting_site;
+    struct str site, text; /* Set from the labels by postmortem_add_state, as is `fp`. */
     uint64_t fp;
     int64_t recorded_wall_ms, starts_wall_ms, ends_wall_ms;
     bool firing;
 };
 
 struct postmortem_firing {
-    struct str site;
+    struct str site, reporting_site;
     int64_t from_wall_ms, until_wall_ms;
     bool is_repeat; /* The previous element of the list is a firing of the same alert. */
 };
@@ -129,8 +130,8 @@ void postmortem_add_state(struct postmortem *p, struct postmortem_alert_state s,
 void postmortem_add_gap(struct postmortem *p, const char *kind, struct str text);
 /* Turns the alerts' states into events and firings. */
 void postmortem_derive_firings(struct postmortem *p);
-/* Adds each site's outages, unless they ended before both the first incident and the site's first
- * firing. Call it after postmortem_derive_firings. */
+/* Adds each site's outages, unless they ended before both the first incident and the first firing
+ * that the site has reported. Call it after postmortem_derive_firings. */
 void postmortem_add_outages(struct postmortem *p);
 
 /* kinds.c */

@@ -169,7 +169,7 @@ static void copy_alerts(struct postmortem *p, const struct postmortem_incident *
         postmortem_add_state(
             p,
             (struct postmortem_alert_state){.incident = to,
-                                            .site = report_site(report),
+                                            .reporting_site = report_reporting_site(report),
                                             .recorded_wall_ms = report->changed_wall_ms,
                                             .starts_wall_ms = report->s.starts_wall_ms,
                                             .ends_wall_ms = report->s.ends_wall_ms,

@@ -94,17 +94,32 @@ static const char *plural(size_t n)
     return n == 1 ? "" : "s";
 }
 
+/* A hub can be in the chart only because of its standby pages. */
+static size_t count_sites_with_alerts(const struct postmortem *p)
+{
+    size_t n = 0;
+
+    VEC_EACH (&p->sites, const struct postmortem_site, s) {
+        size_t at = 0;
+
+        while (at < p->firings.n && !str_eq(p->firings.v[at].site, s->name))
+            at++;
+        n += at < p->firings.n;
+    }
+    return n;
+}
+
 static struct str summary_of(const struct postmortem *p)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    size_t alerts = 0, open = count_open(p);
+    size_t alerts = 0, open = count_open(p), sites = count_sites_with_alerts(p);
 
     VEC_EACH (&p->firings, const struct postmortem_firing, f)
         alerts += !f->is_repeat && f->from_wall_ms < p->request->until_wall_ms;
     buf_add_fmt(&b, "%zu incident%s", p->incidents_n, plural(p->incidents_n));
     if (alerts > 0)
-        buf_add_fmt(&b, " with %zu alert%s at %zu site%s", alerts, plural(alerts), p->sites.n,
-                    plural(p->sites.n));
+        buf_add_fmt(&b, " with %zu alert%s at %zu site%s", alerts, plural(alerts), sites,
+                    plural(sites));
     if (open > 0)
         buf_add_fmt(&b, ", %zu still open.", open);
     else
