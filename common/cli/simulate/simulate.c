@@ -65,7 +65,8 @@ static int simulate_on_node(const struct cli_args *args, const struct simulation
     if (cli_http_open(args, &http, &err) < 0)
         return cli_fail("%s (to simulate a configuration file, use --global.config)", err.text);
     json_begin(&w, &body);
-    labels_put_json(&w, "labels", r->labels);
+    labels_put_json(&w, "labels", r->sent_labels);
+    json_put_str(&w, "site", str_from(cli_get(args, "site")));
     if (cli_get(args, "at") != NULL) /* Otherwise the node uses its own clock. */
         json_put_time(&w, "at", r->wall_ms);
     if (cli_http_call(&http, "POST", "/api/v1/simulate", json_end(&w).p, &response, &err) < 0)

@@ -2,8 +2,10 @@
 
 #include "common/base/vec.h"
 #include "common/core/api/response.h"
+#include "common/core/model/site_label.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incidents/silences/recurring.h"
 #include "global/core/incidents/silences/silence_teams.h"
@@ -129,6 +131,22 @@ static int select_silences(const struct global *g, const struct simulation_reque
 
 /* ---- requests ---- */
 
+/* If the request names a hub or no site, the hub's edges would name the alert's site (R18). */
+static void follow_hubs(const struct global *g, struct simulation_request *r, struct arena *a)
+{
+    bool has_site = !str_eq_c(r->site, SIMULATION_DEFAULT_SITE);
+
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        struct str named = hub_sites_of_alert(&s->hub.list, r->sent_labels);
+
+        if (named.n == 0 || (has_site && !str_eq_c(r->site, s->site->name)))
+            continue;
+        r->site = hub_site_of(g, s, r->sent_labels, named);
+        r->labels = labels_at_site(a, r->sent_labels, r->site);
+        return;
+    }
+}
+
 void simulate_post(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct dry_run_options options = {.new_engine = node_events(g)->new_engine,
@@ -141,7 +159,10 @@ void simulate_post(struct global *g, const struct engine_request *r, struct out 
 
     if (simulation_request_parse(r->body, node_now(g).wall_ms, a, &request, &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
-    } else if (t->n == SIMULATIONS_MAX) {
+        return;
+    }
+    follow_hubs(g, &request, a);
+    if (t->n == SIMULATIONS_MAX) {
         t->rejected++;
         out_reply_error(out, r->id, 429,
                         "too many simulations are running (maximum %d); try again in a moment",

@@ -16,6 +16,7 @@ struct simulation;
 
 struct simulation_request {
     struct labels labels;
+    struct labels sent_labels; /* Set by simulation_request_complete, before it adds the site. */
     struct str site; /* If empty, the `site` label is used, or else SIMULATION_DEFAULT_SITE. */
     int64_t wall_ms; /* When the alert fires. */
     /* The timeline includes the repetitions that begin up to this long after the alert fires. */

@@ -55,6 +55,7 @@ int simulation_request_complete(struct simulation_request *r, struct arena *a, s
                        IDENTITY_NAME_MAX);
     if (r->wall_ms < FIRST_WALL_MS || r->wall_ms >= LAST_WALL_MS)
         return err_set(err, -EINVAL, "the time must be in the years 2000 to 2099");
+    r->sent_labels = r->labels;
     r->labels = labels_at_site(a, r->labels, r->site);
     return 0;
 }
