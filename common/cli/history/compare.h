@@ -30,7 +30,6 @@ enum compared_outcome {
 
 struct compared_firing {
     uint64_t fp;
-    uint64_t key; /* The fingerprint without the site label, which the global tier adds. */
     struct labels labels;
     int64_t starts_ms;          /* The sender's startsAt. */
     int64_t began_ms, ended_ms; /* Each is 0 if it is outside the period. */
@@ -77,7 +76,7 @@ struct comparison {
     struct str site; /* Empty if the edge does not report it. */
     /* When an edge started, if the edges have no earlier entry in the period. Otherwise 0. */
     int64_t takeover_ms;
-    struct compared_firing *latest; /* The latest firing of each alert, by fp and later by key. */
+    struct compared_firing *latest; /* The latest firing of each alert. */
     struct compared_firing **v;     /* Oldest first. */
     size_t n, cap;
     struct compared_incident *incidents;

@@ -1,5 +1,6 @@
 /* Follows each alert through the histories of the edges and the global nodes. */
 #include "common/base/text/search.h"
+#include "common/cli/history/alert_identity.h"
 #include "common/cli/history/compare.h"
 #include "common/cli/history/history_nodes.h"
 #include "common/core/config/am_config.h"
@@ -18,16 +19,6 @@ static struct labels labels_of(const struct comparison *c, uint64_t fp, struct a
     struct labels labels;
 
     return o != NULL && labels_read_json(o, a, &labels, NULL) == 0 ? labels : (struct labels){0};
-}
-
-static uint64_t key_of(const struct comparison *c, uint64_t fp)
-{
-    struct arena *scratch CLEARED_ARENA = arena_new(KIB(1));
-    struct labels labels = labels_of(c, fp, scratch);
-
-    if (labels.n == 0)
-        return fp;
-    return labels_fingerprint(labels_without_sites(scratch, labels));
 }
 
 /* ---- The edges ---- */
@@ -52,8 +43,7 @@ static struct compared_firing *add_firing(struct comparison *c, uint64_t fp)
 {
     struct compared_firing *f = ARENA_NEW(c->events->arena, struct compared_firing), *replaced;
 
-    *f = (struct compared_firing){
-        .fp = fp, .key = key_of(c, fp), .labels = labels_of(c, fp, c->events->arena)};
+    *f = (struct compared_firing){.fp = fp, .labels = labels_of(c, fp, c->events->arena)};
     HASH_REPLACE(hh, c->latest, fp, sizeof(f->fp), f, replaced);
     /* A line about a selected alert also names the other alerts in the same message. */
     if (matchers_match(&c->matchers, f->labels))
@@ -214,29 +204,49 @@ static enum compared_outcome outcome_of(const struct comparison *c, const struct
 
 /* ---- The global nodes ---- */
 
-static void index_by_key(struct comparison *c)
+static void index_selected(struct comparison *c)
 {
     HASH_CLEAR(hh, c->latest);
     for (size_t i = 0; i < c->n; i++) {
         struct compared_firing *f = c->v[i];
 
-        HASH_REPLACE(hh, c->latest, key, sizeof(f->key), f, f->previous);
+        HASH_REPLACE(hh, c->latest, fp, sizeof(f->fp), f, f->previous);
     }
 }
 
-static void join_incident(struct comparison *c, const struct history_event *ev,
-                          struct compared_incident *incident)
+/* Adds the firing with the labels `sent` to the incident, if the global node's event is about it.
+ */
+static void join_firing(struct comparison *c, const struct history_event *ev, struct labels global,
+                        struct labels sent, struct compared_incident *incident)
 {
-    uint64_t key = key_of(c, ev->alerts[0]);
+    uint64_t fp = labels_fingerprint(sent);
     struct compared_firing *f;
 
-    HASH_FIND(hh, c->latest, &key, sizeof(key), f);
+    HASH_FIND(hh, c->latest, &fp, sizeof(fp), f);
     while (f != NULL && f->began_ms > ev->at_ms + CLOCK_SKEW_MS)
         f = f->previous;
-    if (f == NULL)
+    if (f == NULL || !alert_is_global_form(global, ev->site, sent))
         return;
     f->incident = incident;
     *VEC_PUSH(incident) = f;
+}
+
+/* The global tier may have kept, added or replaced the `site` label. */
+static void join_incident(struct comparison *c, const struct history_event *ev,
+                          struct compared_incident *incident)
+{
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    const struct labels l = labels_of(c, ev->alerts[0], a);
+
+    join_firing(c, ev, l, l, incident);
+    join_firing(c, ev, l, labels_with(a, l, STR(SITE_LABEL), STR_EMPTY), incident);
+    LABELS_EACH (&l, it) {
+        if (!label_is_exported_site(it->name))
+            continue;
+        struct labels without = labels_with(a, l, it->name, STR_EMPTY);
+
+        join_firing(c, ev, l, labels_with(a, without, STR(SITE_LABEL), it->value), incident);
+    }
 }
 
 static void apply_page(struct compared_incident *incident, int64_t at_ms)
@@ -280,7 +290,7 @@ void compare_firings(struct comparison *c)
         c->v[i]->outcome = outcome_of(c, c->v[i]);
         c->counts[c->v[i]->outcome]++;
     }
-    index_by_key(c);
+    index_selected(c);
     read_global_nodes(c);
 }
 

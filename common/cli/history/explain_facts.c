@@ -1,10 +1,10 @@
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/vec.h"
+#include "common/cli/history/alert_identity.h"
 #include "common/cli/history/history_text.h"
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"
-#include "common/core/model/site_label.h"
 #include "common/core/mute/global_silence_copy.h"
 
 /* Time within which all edges of a site are expected to receive an alert. */
@@ -42,18 +42,14 @@ struct json_object *explain_get_silence(const struct explain_context *s, struct 
     return response->json;
 }
 
-/* Returns whether `global` is what the global tier makes of the labels `sent`. */
-static bool is_global_form(struct labels global, struct labels sent)
+/* Returns the alert's reporting site, or "" if no global node has recorded the alert. */
+static struct str reporting_site_of(const struct explain_context *s, struct str fp)
 {
-    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
-    struct str site = labels_get(global, STR(SITE_LABEL));
-
-    return site.n > 0 && labels_eq(global, labels_at_site(a, sent, site));
-}
-
-static bool is_same_alert(struct labels a, struct labels b)
-{
-    return labels_eq(a, b) || is_global_form(a, b) || is_global_form(b, a);
+    JSON_EACH (s->history->lines, it) {
+        if (str_eq(am_text_of(it.o, "fp"), fp) && am_text_of(it.o, "site").n > 0)
+            return am_text_of(it.o, "site");
+    }
+    return STR_EMPTY;
 }
 
 bool firing_has(const struct firing *f, struct str fp)
@@ -65,10 +61,11 @@ bool firing_has(const struct firing *f, struct str fp)
     return false;
 }
 
-static struct firing *firing_of(struct firings *all, struct labels l)
+static struct firing *firing_of(struct firings *all, struct labels l, struct str reporting_site)
 {
     VEC_EACH (all, struct firing, f) {
-        if (is_same_alert(f->labels, l))
+        if (labels_eq(f->labels, l) || alert_is_global_form(f->labels, f->reporting_site, l) ||
+            alert_is_global_form(l, reporting_site, f->labels))
             return f;
     }
     return NULL;
@@ -77,6 +74,7 @@ static struct firing *firing_of(struct firings *all, struct labels l)
 static void register_alert(const struct explain_context *s, struct firings *all, struct str fp)
 {
     struct labels l = {0};
+    struct str reporting_site;
     struct firing *f;
 
     VEC_EACH (all, const struct firing, known) {
@@ -85,13 +83,16 @@ static void register_alert(const struct explain_context *s, struct firings *all,
     }
     if (!explain_labels_of(s, fp, &l))
         return;
-    f = firing_of(all, l);
+    reporting_site = reporting_site_of(s, fp);
+    f = firing_of(all, l, reporting_site);
     if (f == NULL) {
         f = VEC_PUSH(all);
         *f = (struct firing){.labels = l};
     } else if (l.n > f->labels.n) {
         f->labels = l;
     }
+    if (reporting_site.n > 0)
+        f->reporting_site = reporting_site;
     *VEC_PUSH(&f->fps) = fp;
 }
 

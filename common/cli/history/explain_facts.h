@@ -19,6 +19,7 @@ struct explain_context {
 /* The current or most recent firing of an alert. It can have several fingerprints, because global
  * nodes add the `site` label and edges may not. */
 struct firing {
+    struct str reporting_site; /* Empty if no global node has recorded the alert. */
     struct labels labels;
     struct {
         struct str *v;

@@ -252,8 +252,8 @@ static void add_failure(struct json_object *line, struct buf *b)
                 STR_ARG(str_trim(am_text_of(line, "cause"))));
 }
 
-/* Returns the alert's site if no node can page the incident because none has paging duty for that
- * site. Otherwise returns "". */
+/* Returns the alert's reporting site if no node can page the incident because none has paging duty
+ * for that site. Otherwise returns "". */
 static struct str site_without_duty(const struct explain_context *s, const struct firing *f,
                                     struct json_object *incident)
 {

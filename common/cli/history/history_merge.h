@@ -23,7 +23,8 @@ struct history_event {
     unsigned edge; /* Index of the reporting node in history_events.edges. */
     size_t order;  /* Tie-breaker for events with the same time. */
     struct str to, group, cause;
-    struct str incident, site, team; /* Only global nodes record them. */
+    /* Only global nodes record these. `site` is the reporting site. */
+    struct str incident, site, team;
     int64_t happened_at_ms; /* Set if a global node recorded the event late, as after standby. */
     /* For HISTORY_NOTIFIED, the reason why the notification may be a duplicate, or "". */
     struct str duplicate_cause;
