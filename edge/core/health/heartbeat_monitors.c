@@ -22,6 +22,8 @@ struct edge_monitors {
     struct monitors all;
     struct monitor_rules rules; /* See site_monitors_expand. */
     struct arena *arena;        /* For `rules`. */
+    uint64_t alerts_changes;    /* The alert table's counter at the last pass over the monitors. */
+    bool any_missing;           /* That pass has found a missing monitor. */
 };
 
 struct edge_monitors *edge_monitors_new(void)
@@ -253,12 +255,18 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 {
     struct edge_monitors *monitors = edge_modules(e)->monitors;
     struct arena *a = out_arena(out);
+    /* A hub has a monitor for each site, so most steps must not visit them all. */
+    bool needs_pass = monitors->any_missing || now.mono_ms >= monitors->all.run_mono_ms ||
+                      monitors->alerts_changes != alerts_changes(edge_alerts(e));
     int64_t wake = monitors_run(&monitors->all, now);
 
-    for (size_t i = 0; i < monitors->all.n; i++) {
+    monitors->alerts_changes = alerts_changes(edge_alerts(e));
+    monitors->any_missing = false;
+    for (size_t i = 0; needs_pass && i < monitors->all.n; i++) {
         struct monitor *m = &monitors->all.v[i];
 
         note_expiry(e, m);
+        monitors->any_missing |= m->missing;
         if (m->missing == m->raised) {
             if (m->raised)
                 retry_forwarding(e, m, now, out);
