@@ -5,10 +5,16 @@
  *
  * The directory must be empty. Its file system does not affect the results. The program prints the
  * number of items in each workload, and the versions of the compiler and libraries.
- * tests/bench/count runs it. */
+ * tests/bench/count runs it.
+ *
+ *     bench_counted DIRECTORY FEDERATION_YAML SITES ALERTS
+ *
+ * This form posts critical alerts from many sites to a federated edge, and then repeats them. No
+ * global node responds, so the alerts stay in the spool. tests/bench/hub runs it. */
 #include "common/base/vec.h"
 #include "common/io/store/store.h"
 #include "edge/core/edge.h"
+#include "edge/core/node/rows.h"
 
 #include <assert.h>
 #include <gnu/libc-version.h>
@@ -28,10 +34,13 @@ struct node {
     struct engine *engine;
     struct store *store;
     const char *dir;
+    const struct str *federation; /* The text of federation.yml, or NULL. */
+    size_t sites;                 /* The number of values of the `site` label, or 0. */
     struct now now;
     int64_t wake_mono_ms;
     uint64_t requests, last_send; /* `last_send` is the id of the pending notification, or 0. */
     uint64_t stored;              /* The last transaction that was reported as stored. */
+    uint64_t own_txns;            /* Transactions that did not come from the engine. */
     unsigned delayed_txns;        /* Number of non-urgent transactions waiting for a commit. */
     struct bodies {
         struct body {
@@ -52,7 +61,7 @@ static void on_stored(const struct store_report *r, void *arg)
     struct node *n = arg;
 
     assert(r->result == 0);
-    n->stored = r->txn;
+    n->stored = r->txn - n->own_txns;
 }
 
 static void write_rows(struct node *n)
@@ -76,7 +85,7 @@ static void step(struct node *n, struct engine_input *in)
     in->now = n->now;
     out = engine_step(n->engine, in, a);
     n->wake_mono_ms = out.wake_mono_ms;
-    if (out.rows_n > 0 && store_put(n->store, out.txn, out.rows, out.rows_n) < 0)
+    if (out.rows_n > 0 && store_put(n->store, out.txn + n->own_txns, out.rows, out.rows_n) < 0)
         abort();
     written = out.rows_n > 0 && (out.rows_wait_ms == 0 || ++n->delayed_txns == DELAYED_TXNS_MAX);
     for (size_t i = 0; i < out.replies_n; i++)
@@ -100,13 +109,15 @@ static void configure(struct node *n, const char *config)
 {
     struct edge_options options = {.external_url = STR("http://127.0.0.1:9093"), .seed = 1};
     struct engine_input in = {.kind = ENGINE_CONFIG};
-    struct config_report report;
+    struct config_report report, federation_report;
 
     n->engine = edge_new(&options);
     config_report_init(&report, STR("alertmanager.yml"));
-    if (edge_config_parse(str_from(config), NULL, MATCHER_FALLBACK, &in.edge_config, &report,
-                          NULL) < 0)
+    config_report_init(&federation_report, STR("federation.yml"));
+    if (edge_config_parse(str_from(config), n->federation, MATCHER_FALLBACK, &in.edge_config,
+                          &report, n->federation != NULL ? &federation_report : NULL) < 0)
         abort();
+    config_report_clear(&federation_report);
     config_report_clear(&report);
     step(n, &in);
 }
@@ -152,19 +163,23 @@ static void post(struct node *n, const struct body *b)
 
 /* ---- workloads ---- */
 
-static void add_alert(struct buf *b, size_t i)
+static void add_alert(struct buf *b, size_t i, size_t sites)
 {
+    char severity[64] = "\"warning\"";
+
+    if (sites > 0)
+        (void)snprintf(severity, sizeof(severity), "\"critical\",\"site\":\"site%zu\"", i % sites);
     buf_add_fmt(
         b,
         "{\"labels\":{\"alertname\":\"Alert%zu\",\"cluster\":\"prod-eu-%zu\",\"container\":\"app\","
         "\"instance\":\"10.1.%zu.%zu:9100\",\"job\":\"kubernetes-pods\",\"namespace\":"
-        "\"namespace-%zu\",\"pod\":\"workload-%07zu-abcde\",\"severity\":\"warning\",\"team\":"
+        "\"namespace-%zu\",\"pod\":\"workload-%07zu-abcde\",\"severity\":%s,\"team\":"
         "\"team-%zu\"},\"annotations\":{\"description\":\"The workload workload-%07zu has been "
         "restarted more than five times within the last ten minutes.\",\"runbook_url\":"
         "\"https://runbooks.example.org/Alert%zu\",\"summary\":\"Workload restarts\"},"
         "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" FAR_FUTURE "\",\"generatorURL\":"
         "\"http://prometheus.example.org/graph?g0.expr=restarts&g0.tab=%zu\"}",
-        i % 50, i % 4, i / 250 % 250, i % 250, i % 80, i, i % 20, i, i % 50, i % 50);
+        i % 50, i % 4, i / 250 % 250, i % 250, i % 80, i, severity, i % 20, i, i % 50, i % 50);
 }
 
 static void add_body(struct node *n, const char *path, struct buf *b)
@@ -179,7 +194,7 @@ static void make_alerts(struct node *n, size_t from, size_t count, size_t batch)
 
     for (size_t i = 0; i < count; i++) {
         buf_add_char(&b, i % batch == 0 ? '[' : ',');
-        add_alert(&b, from + i);
+        add_alert(&b, from + i, n->sites);
         if ((i + 1) % batch != 0 && i + 1 < count)
             continue;
         buf_add_char(&b, ']');
@@ -312,13 +327,70 @@ static void run(const struct load *load, const char *dir)
     printf("%s %zu\n", load->name, load->items);
 }
 
+static void add_watchdogs(struct node *n)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+
+    for (size_t i = 0; i < n->sites; i++) {
+        buf_add_fmt(&b,
+                    "[{\"labels\":{\"alertname\":\"Watchdog\",\"site\":\"site%zu\"},"
+                    "\"endsAt\":\"" FAR_FUTURE "\"}]",
+                    i);
+        add_body(n, "/api/v2/alerts", &b);
+    }
+}
+
+/* A connected edge stores mirrors after its spool. Without them, SQLite appends to the spool more
+ * cheaply, but only until any other rows, such as those of a hub's monitors, follow it. */
+static void add_mirror_rows(struct node *n)
+{
+    static const char value[KIB(1)];
+    struct row_op rows[50];
+
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        rows[i] = (struct row_op){.kind = EDGE_ROW_MIRROR,
+                                  .key = arena_fmt(n->bodies.arena, "%zu", i),
+                                  .value = {value, sizeof(value)}};
+    if (store_put(n->store, n->stored + ++n->own_txns, rows, ARRAY_SIZE(rows)) < 0)
+        abort();
+    write_rows(n);
+}
+
+static void run_hub(const char *dir, struct str federation, size_t sites, size_t alerts)
+{
+    struct node n = {.dir = dir,
+                     .federation = &federation,
+                     .sites = sites,
+                     .now = {.mono_ms = 1000000, .wall_ms = INT64_C(1767225600000)},
+                     .bodies = {.arena = arena_new(0)}};
+
+    configure(&n, config_of(&loads[0]));
+    start(&n);
+    add_mirror_rows(&n);
+    add_watchdogs(&n);
+    make_alerts(&n, 0, alerts, BATCH);
+    for (size_t i = 0; i < 2; i++) {
+        counted(&n, &loads[i]);
+        printf("%s %zu\n", loads[i].name, alerts);
+        n.now.mono_ms += MS_PER_MIN;
+        n.now.wall_ms += MS_PER_MIN;
+        if (i == 0) /* The first resend is also stored, so it is not typical. */
+            post_all(&n, false);
+    }
+    stop(&n);
+    VEC_CLEAR(&n.bodies);
+    arena_free(n.bodies.arena);
+}
+
 int main(int argc, char **argv)
 {
-    if (argc != 2) {
-        fprintf(stderr, "usage: bench_counted FOLDER\n");
+    if (argc != 2 && argc != 5) {
+        fprintf(stderr, "usage: bench_counted DIRECTORY [FEDERATION_YAML SITES ALERTS]\n");
         return 2;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(loads); i++)
+    if (argc == 5)
+        run_hub(argv[1], str_from(argv[2]), strtoul(argv[3], NULL, 10), strtoul(argv[4], NULL, 10));
+    for (size_t i = 0; argc == 2 && i < ARRAY_SIZE(loads); i++)
         run(&loads[i], argv[1]);
     printf("gcc %s, glibc %s, SQLite %s\n", __VERSION__, gnu_get_libc_version(),
            sqlite3_libversion());

@@ -41,7 +41,7 @@ def build():
     say("build the release preset")
     steps = [["cmake", "--preset", "release"],
              ["cmake", "--build", "--preset", "release", "--target", "tocsin-edge", "tocsin-global", "tocsinctl", "bench_loadgen",
-              "bench_mesh"]]
+              "bench_mesh", "bench_counted"]]
     os.makedirs(WORK, exist_ok=True)
     with open(os.path.join(WORK, "build.log"), "w", encoding="utf-8") as log:
         for argv in steps:
