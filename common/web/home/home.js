@@ -82,7 +82,7 @@ function shiftsPanel({ user, shifts, complete_until: completeUntil }, absences) 
 /** @param {import("../status/sites.js").Site[]} all */
 function sitesPanel(all) {
   return panel("Sites", [all.length ? element("ul", { class: "plain" }, ...worstFirst(all).slice(0, MAX_SITES).map(s =>
-    element("li", { class: "item spread", "data-key": s.site }, element("strong", {}, s.site), healthBadge(s))))
+    element("li", { class: "item spread", "data-key": s.site }, element("strong", {}, element("a", { href: `#/sites/${s.site}` }, s.site)), healthBadge(s))))
     : padded(element("span", { class: "soft" }, "No edge has connected to this node yet."))],
   element("a", { href: "#/sites" }, all.length > MAX_SITES ? `All ${all.length} sites` : "Details"));
 }
