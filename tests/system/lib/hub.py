@@ -17,7 +17,8 @@ class Hub(Cluster):
         super().__init__(folder, os.environ["PROGRAMS"], free_port_base(60), {"fra1": list(edges), **other_sites}, list(nodes))
         self.receiver = Receiver(self.port("receiver"), self.path("pages.jsonl"))
         self.mesh, self.label = len(edges) > 1, label
-        self.federation_extra = "share: {enabled: true}\nduty: {heartbeat: 1s}\nstandby: {steps: [{notify: [{receiver: standby}], delay: 1h}]}\n"
+        self.federation_extra = ("share: {enabled: true}\nduty: {heartbeat: 1s}\n"
+                                 "standby: {steps: [{notify: [{receiver: standby}], delay: 1h}]}\n")
         self.hub_settings = {"reports_for": {"label": label, "sites": ["ams1", "lon1", "forbidden"]}}
         self.config = {
             "globals": [{"name": name, "url": self.global_url(name)} for name in nodes], "cluster": {"secret_file": "cluster.key"},

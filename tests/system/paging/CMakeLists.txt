@@ -1,7 +1,7 @@
 # The paging rules: which firings page, when they page, and what an answer covers.
 tocsin_pytest(answered_alerts common_failures expired_events group_wait handback hidden_hosts hub_failover hub_features hub_permissions
     hub_windows hubs lasting_outages runs short_replies site_labels slow_edge stretched_cluster)
-set_tests_properties(system_handback system_runs PROPERTIES COST 150)
+set_tests_properties(system_handback system_runs system_hub_failover PROPERTIES COST 150)
 
 # These cases mostly wait for standby or for a notification, so they are split into tests that run in parallel.
 foreach(cases IN ITEMS gap dip host leaves)
