@@ -272,7 +272,8 @@ def show(demo):
     wait_for_step(demo, incident, 0, 60)
     demo.accepts_actions = True
     print(welcome(demo.cluster, incident["id"]), flush=True)
-    threading.Event().wait()
+    while True:  # Another thread may receive a signal, but its handler runs only once this thread wakes up.
+        threading.Event().wait(0.2)
 
 
 def announce(row):
