@@ -30,6 +30,7 @@ def test_a_sites_own_team_is_paged(c):
 def test_any_other_value_pages_as_the_hub(c, value):
     c.fire(c.alert(f"Odd-{value}-", value, team="hardware"))
     assert c.paged(f"Odd-{value}-") == [("root", ["fra1"])]
+    assert value != "forbidden" or "tocsin_global_site_forbidden_total 1" in c.ask("g1", "/metrics")[1]
 
 
 def test_status_names_the_unlisted_and_the_forbidden_value(c):

@@ -44,6 +44,10 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
                     "Total number of alert updates whose site label was overwritten because it did "
                     "not match the edge's certificate.",
                     c->site_overwritten);
+    metrics_counter(m, NAME("site_forbidden_total"),
+                    "Total number of alert updates that an edge reported for a site without "
+                    "permission. Such alerts belong to the edge's own site.",
+                    c->site_forbidden);
 }
 
 static void mirror_metrics(const struct global *g, struct metrics *m)

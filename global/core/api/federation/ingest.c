@@ -235,8 +235,10 @@ static void complete_row(struct global *g, const struct stream *s, struct report
                          struct arena *a)
 {
     const struct labels sent = row->sent_labels;
+    bool names_other_site = row->for_site.n > 0 && !str_eq_c(row->for_site, s->site->name);
 
     hub_place_row(g, s, row, a);
+    node_modules(g)->federation_counts->site_forbidden += names_other_site && !row->via_hub;
     node_modules(g)->federation_counts->site_overwritten +=
         labels_name_other_site(sent, labels_get(row->labels, STR(SITE_LABEL)));
     row->first_seen_wall_ms = clocks_translate(s, row->first_seen_wall_ms);
