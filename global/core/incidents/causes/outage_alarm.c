@@ -7,6 +7,7 @@
 #include "common/core/escalation/facts/attachments.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
+#include "global/core/incidents/lifecycle/affected_sites.h"
 #include "global/core/incidents/lifecycle/lifecycle.h"
 #include "global/core/incidents/paging/effects.h"
 #include "global/core/incidents/record/incident_table.h"

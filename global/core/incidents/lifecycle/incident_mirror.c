@@ -17,6 +17,7 @@
 #include "global/core/incidents/firings/ack_coverage.h"
 #include "global/core/incidents/firings/ends.h"
 #include "global/core/incidents/firings/unrelayed_peers.h"
+#include "global/core/incidents/lifecycle/affected_sites.h"
 #include "global/core/incidents/lifecycle/force_resolve.h"
 #include "global/core/incidents/lifecycle/generations.h"
 #include "global/core/incidents/lifecycle/incident_json.h"

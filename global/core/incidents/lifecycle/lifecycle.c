@@ -12,6 +12,7 @@
 #include "global/core/incidents/firings/named_firings.h"
 #include "global/core/incidents/firings/unrelayed_peers.h"
 #include "global/core/incidents/inhibition/inhibition.h"
+#include "global/core/incidents/lifecycle/affected_sites.h"
 #include "global/core/incidents/lifecycle/generations.h"
 #include "global/core/incidents/lifecycle/incident_mirror.h"
 #include "global/core/incidents/lifecycle/lifecycle_internal.h"
@@ -247,54 +248,6 @@ static void review_coverage(struct global *g, struct report *report, struct out 
     if (was_acked != incident_acked(i) && !i->facts.resolved) {
         incident_log(i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);
-    }
-}
-
-static void note_new_site(struct global *g, struct incident *i, struct str site, struct out *out)
-{
-    bool urgent = i->throttle.urgent;
-
-    if (system_alert_is_outage(i->system)) {
-        free(i->outage.joined_site);
-        i->outage.joined_site = xstrndup(site.p, site.n);
-        i->outage.joined_wall_ms = node_now(g).wall_ms;
-    }
-    incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
-    /* Unlike other timeline entries, a new site does not bypass the throttle. */
-    i->throttle.urgent = urgent;
-    incident_log(i, out, "joined");
-}
-
-void incident_affect_site(struct global *g, struct incident *i, struct str reporting,
-                          struct str site, struct out *out)
-{
-    size_t reporting_n = i->sites.n;
-
-    if (incident_add_sites(i, reporting, site))
-        note_new_site(g, i, site, out);
-    else if (i->sites.n > reporting_n)
-        incident_changed(g, i);
-}
-
-/* Pages must list every affected site, even one that this node cannot reach. */
-void incident_merge_sites(struct global *g, struct incident *i, const struct incident *remote,
-                          struct out *out)
-{
-    if (remote->has_alert_sites)
-        incident_separate_sites(i);
-    VEC_EACH (&remote->sites, char *const, name) {
-        struct str site = str_from(*name);
-
-        if (!identity_name_valid(site))
-            continue;
-        if (!remote->has_alert_sites)
-            incident_affect_site(g, i, site, site, out);
-        else if (site_list_add(&i->sites, site))
-            incident_changed(g, i);
-    }
-    VEC_EACH (&remote->alert_sites, char *const, name) {
-        if (identity_name_valid(str_from(*name)) && site_list_add(&i->alert_sites, str_from(*name)))
-            note_new_site(g, i, str_from(*name), out);
     }
 }
 

@@ -43,12 +43,6 @@ void incident_follow_key(struct global *g, struct dedup *d, struct str current_k
                          struct out *out);
 
 void incident_remove_report(struct report *report); /* Removes the report from its incident. */
-/* Records that the site has an alert in the incident, as seen by this node or reported by
- * another. */
-void incident_affect_site(struct global *g, struct incident *i, struct str reporting,
-                          struct str site, struct out *out);
-void incident_merge_sites(struct global *g, struct incident *i, const struct incident *remote,
-                          struct out *out);
 
 /* Handles a change to a report, whose fields and labels are already up to date. Adds the report to
  * an incident if necessary. The caller writes the report's row afterwards. */
