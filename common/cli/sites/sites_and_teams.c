@@ -98,7 +98,20 @@ static void print_teams(struct json_object *teams)
 
 static int run_sites(const struct cli_args *a)
 {
-    return objects_show(a, "/api/v1/sites", NULL, print_sites);
+    struct cli_response response CLEARED_RESPONSE = {0};
+    struct json_object *sites = NULL;
+    struct cli_http http;
+    struct err err;
+
+    if (cli_http_open(a, &http, &err) < 0 ||
+        cli_http_get(&http, "/api/v1/sites", &response, &err) < 0 ||
+        json_get_array(response.json, "sites", &sites, &err) < 0)
+        return cli_fail("%s", err.text);
+    if (http.json)
+        objects_print_json(&response);
+    else
+        print_sites(response.json);
+    return 0;
 }
 
 static int run_teams(const struct cli_args *a)
