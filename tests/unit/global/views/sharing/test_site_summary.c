@@ -74,10 +74,12 @@ static void the_worst_alerts_are_the_most_severe_and_then_the_most_frequent(void
 
 static void a_severe_alert_is_named_among_200000_warnings(void **state UNUSED)
 {
-    for (unsigned n = 0; n < 100; n++) {
-        const char *uuid = arena_fmt(w.arena, "%08u-4444-4444-8444-444444444444", n).p;
+    struct arena *a CLEARED_ARENA = arena_new(0);
 
-        grant(&w, (struct peer){arena_fmt(w.arena, "dc%u", n).p, "e1"}, uuid);
+    for (unsigned n = 0; n < 100; n++) {
+        const char *uuid = arena_fmt(a, "%08u-4444-4444-8444-444444444444", n).p;
+
+        grant(&w, (struct peer){arena_fmt(a, "dc%u", n).p, "e1"}, uuid);
         share(uuid, (struct shared){"Disk", .copies = 1999});
         share(uuid, (struct shared){n == 99 ? "Fire" : "Smoke", "error"});
     }
