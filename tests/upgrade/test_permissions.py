@@ -24,14 +24,16 @@ ADDED_IN_0_4 = {"DELETE /api/v1/edges/{site}/{edge}", "GET /v2/alerts", "POST /v
 ADDED_IN_0_5 = re.compile(r"/api/v1/(edits|editors|standby|sms|full-names|postmortem|users(/\{name\}(/profile|/contact-code)?)?$)")
 # The routes that were added in 0.7.0.
 ADDED_IN_0_7 = {"GET /api/v1/incidents/{id}/related", "POST /api/v1/incidents/{id}/attach", "POST /api/v1/incidents/{id}/update"}
+# The routes that were added in 0.8.0.
+ADDED_IN_0_8 = {"POST /api/v1/incidents/{id}/takeback", "GET /api/v1/teams/{name}/people", "POST /api/v1/users", "GET /api/v1/locks",
+                "POST /api/v1/locks", "PUT /api/v1/members/{team}/{user}", "DELETE /api/v1/members/{team}/{user}",
+                "POST /api/v1/users/{name}/onboarding/code", "POST /api/v1/users/{name}/onboarding/confirm",
+                "DELETE /api/v1/users/{name}/record", "GET /api/v1/users/{name}/access", "POST /api/v1/users/{name}/unlock",
+                "GET /api/v1/users/{name}/offboarding", "POST /api/v1/users/{name}/offboarding", "POST /api/v1/users/{name}/password-link",
+                "POST /api/tocsin/v1/password", "POST /api/tocsin/v1/password/link", "POST /api/tocsin/v1/password/forgot",
+                "POST /api/tocsin/v1/session/code", "POST /api/tocsin/v1/session/code/token"}
 # The routes that no release has, each as "METHOD PATH".
-UNRELEASED = ["POST /api/v1/incidents/{id}/takeback", "GET /api/v1/teams/{name}/people", "POST /api/v1/users", "GET /api/v1/locks",
-              "POST /api/v1/locks", "PUT /api/v1/members/{team}/{user}", "DELETE /api/v1/members/{team}/{user}",
-              "POST /api/v1/users/{name}/onboarding/code", "POST /api/v1/users/{name}/onboarding/confirm",
-              "DELETE /api/v1/users/{name}/record", "GET /api/v1/users/{name}/access", "POST /api/v1/users/{name}/unlock",
-              "GET /api/v1/users/{name}/offboarding", "POST /api/v1/users/{name}/offboarding", "POST /api/v1/users/{name}/password-link",
-              "POST /api/tocsin/v1/password", "POST /api/tocsin/v1/password/link", "POST /api/tocsin/v1/password/forgot",
-              "POST /api/tocsin/v1/session/code", "POST /api/tocsin/v1/session/code/token"]
+UNRELEASED: list[str] = []
 # These routes accept one authorized request a minute.
 ONCE_A_MINUTE = {"POST /api/v1/test-page", "POST /api/v1/standby/drill"}
 
@@ -52,6 +54,7 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
                 is_missing |= release.precedes("0.4.1") and (path.endswith("/receivers/retest") or path.startswith("/api/v1/tests/"))
                 is_missing |= release.precedes("0.5.0") and bool(ADDED_IN_0_5.match(path))
                 is_missing |= release.precedes("0.7.0") and f"{method} {path}" in ADDED_IN_0_7
+                is_missing |= release.precedes("0.8.0") and f"{method} {path}" in ADDED_IN_0_8
                 is_missing |= f"{method} {path}" in UNRELEASED
                 if not is_missing and (release.version != "0.2.0" or not NEW.search(f"{tier} {method} {path}")):
                     found.update({(setup, method, path, c): status_of(tier, c, method, path) for c in callers})

@@ -4,7 +4,7 @@ alertmanager:
   alertmanagerSpec:
     initContainers:
       - name: tocsin-export
-        image: registry.example.org/tocsin-edge:0.7.0
+        image: registry.example.org/tocsin-edge:0.8.0
         command: [/usr/bin/tocsinctl, export-alertmanager, --move, /alertmanager, /alertmanager]
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
         volumeMounts:

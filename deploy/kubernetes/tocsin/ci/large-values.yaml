@@ -1,6 +1,6 @@
 # Runs the edges of one site and the global nodes in the same cluster, and sets most of the available values.
 image:
-  tag: "0.7.0"
+  tag: "0.8.0"
   digest: {edge: "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"}
   pullPolicy: Always
   pullSecrets: [{name: registry}]
