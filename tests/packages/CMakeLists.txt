@@ -1,12 +1,11 @@
-# test_packages.py, test_ansible.py, test_ansible_months.py, test_takeover.py and test_archives.py install tocsin on minimal Debian systems,
-# and only run with TOCSIN_LONG=1. The other tests check the installed files, the security ratings of the systemd units, the files
-# that the Ansible role renders and the archive build's checks.
-foreach(stem IN ITEMS installed units packages ansible ansible_months ansible_files takeover archives archive_checks)
+# The tests with the lock install tocsin on minimal Debian systems, and only run with TOCSIN_LONG=1. The other tests check the installed
+# files, the security ratings of the systemd units, the files that the Ansible role renders and the archive build's checks.
+foreach(stem IN ITEMS installed units packages ansible ansible_months ansible_files takeover archives archive_checks latest_release)
     add_test(NAME system_${stem}
         COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_${stem}.py)
     set_tests_properties(system_${stem} PROPERTIES LABELS system TIMEOUT 7200 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 endforeach()
-set_tests_properties(system_packages system_ansible system_ansible_months system_takeover system_archives
+set_tests_properties(system_packages system_ansible system_ansible_months system_takeover system_archives system_latest_release
     PROPERTIES RESOURCE_LOCK drill)
 
 add_library(host_clock SHARED ../system/lib/clock_shift.c time_from_clock.c)

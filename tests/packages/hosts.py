@@ -8,6 +8,7 @@ import shutil
 import stat
 import subprocess
 import textwrap
+from pathlib import Path
 
 import netns
 
@@ -193,6 +194,14 @@ def package(name, source, commit):
     if not os.path.isdir(folder) or not os.environ.get(name):
         subprocess.run([os.path.join(ROOT, "deploy/package"), "--dir", folder, "--commit", commit, source], check=True)
     return folder
+
+
+def archive(name, *options):
+    """Returns the directory that the environment variable names, or else builds the release archives."""
+    directory = Path(os.environ.get(name) or os.path.join(FOLDER, name.lower())).resolve()
+    if not os.environ.get(name):
+        subprocess.run([os.path.join(ROOT, "deploy/archive"), "--dir", directory, *options, Path(ROOT).resolve().as_uri()], check=True)
+    return directory
 
 
 def needs(folder, *names):

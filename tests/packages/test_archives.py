@@ -6,7 +6,6 @@ import platform
 import re
 import shutil
 import ssl
-import subprocess
 import tarfile
 from pathlib import Path
 
@@ -18,7 +17,7 @@ from archives import SOURCE_NOT_REQUIRED
 from cluster import Receiver, wait_for
 from device_host import follow_device_guide
 from first_use import Workstation, follow_backtest_guide, follow_tutorial, prometheus_with_past_alerts
-from hosts import FOLDER, ROOT, Machine, bare_system, blocks, debootstrap
+from hosts import FOLDER, Machine, archive, bare_system, blocks, debootstrap
 from sandboxes import follow_renewal_and_backup_guides
 from sysroot import Apt, Sysroot, run
 
@@ -47,10 +46,7 @@ class System(Workstation):
 
 @pytest.fixture(scope="module")
 def archives():
-    directory = Path(os.environ.get("ARCHIVES") or os.path.join(FOLDER, "archives")).resolve()
-    if not os.environ.get("ARCHIVES"):
-        subprocess.run([os.path.join(ROOT, "deploy/archive"), "--dir", directory, Path(ROOT).resolve().as_uri()], check=True)
-    return directory
+    return archive("ARCHIVES")
 
 
 @pytest.fixture(scope="module")
