@@ -115,6 +115,7 @@ def test_standby_texts_name_the_object_and_their_copies_are_ignored(c):
 
 
 def test_simultaneous_standby_pages_have_different_codes(c):
+    c.cut("fra1")
     c.fire(*(f"Port{n:03}" for n in range(100)))
     until("all pages", lambda: all(c.codes("ann", f"Port{n:03}") for n in range(100)))
     assert len({c.code("ann", f"Port{n:03}") for n in range(100)}) == 100
@@ -122,9 +123,10 @@ def test_simultaneous_standby_pages_have_different_codes(c):
 
 def test_the_example_of_the_guide_sends_a_storm_as_a_short_digest(c):
     # A digest reserves no code, so it could share one with a page of the previous case.
-    until("a new second", lambda: int(time.time()) > c.receiver.rows[-1]["at"])
+    until("a new second", lambda: all(int(time.time()) > row["at"] for row in c.receiver.rows))
     c.as_documented = True
     c.reload()
+    c.cut("fra1")
     c.fire(*(f"Rack{n}" for n in range(60)))
     digest = c.page("ann", " incidents")
     assert len(digest) <= 160 and len(c.codes("ann", "Rack")) <= 2
