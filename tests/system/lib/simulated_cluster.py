@@ -83,7 +83,7 @@ class SimulatedCluster:
         for pod in self.globals + self.edges:
             pod.log, pod.hosts = f"{self.directory}/{pod.name}.log", f"{directory}/{pod.name}.hosts"
             pod.resolve(hosts)
-            self.start_pod(pod)
+        self.start_pods(*self.globals, *self.edges)
 
     def operator_pod(self, name, peers, directory):
         def secret_volume(secret):
@@ -107,12 +107,15 @@ class SimulatedCluster:
             *(f"--{a['name']}={a['value']}" for a in spec.get("additionalArgs", []))]}
         return pod
 
-    def start_pod(self, pod):
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setenv("POD_NAME", pod.name)
-            pod.start(pod.container["name"], pod.container["args"])
-        url = f"http://{pod.address}:{9093 if pod in self.edges else 9193}/-/healthy"
-        wait_for(pod.host, PATIENCE_S, lambda: pod.ask(url)[0] == 200)
+    def start_pods(self, *pods):
+        """Starts the pods without waiting for each other, as podManagementPolicy: Parallel does."""
+        for pod in pods:
+            with pytest.MonkeyPatch.context() as patch:
+                patch.setenv("POD_NAME", pod.name)
+                pod.start(pod.container["name"], pod.container["args"])
+        for pod in pods:
+            url = f"http://{pod.address}:{9093 if pod in self.edges else 9193}/-/healthy"
+            wait_for(pod.host, PATIENCE_S, lambda pod=pod, url=url: pod.ask(url)[0] == 200)
 
     def run(self, pod, command, mounts=()):
         """Runs a command in another container of the pod."""

@@ -168,7 +168,7 @@ class TestChartWithoutCertManager:
         reader.run(CHART_GUIDE, "Restore a backup")
         cluster.load()
         cluster.run_job(*cluster.objects.of("Job"))
-        cluster.start_pod(pod)
+        cluster.start_pods(pod)
         assert "planned work" in str(silences()[1])
 
 
@@ -297,7 +297,7 @@ class TestStackWithLogins:
         assert pod.stop() == 0
         cluster.run(pod, export["command"], [Mount(mount["mountPath"], data, mount["subPath"])])
         assert b"planned work" in Path(data.folder, "alertmanager-db/silences").read_bytes()
-        cluster.start_pod(pod)
+        cluster.start_pods(pod)
         wait_for("the import", PATIENCE_S, lambda: re.search("file=silences .*taken=1 ", pod.said()))
 
 
