@@ -4,6 +4,7 @@ site_description: Alerting and on-call paging for organizations with several dat
 docs_dir: site # site/hooks.py replaces this with the directory of this file, which MkDocs does not accept here.
 site_dir: ../build/site
 hooks: [site/hooks.py]
+extra_css: [site/search.css]
 strict: true
 
 theme:
