@@ -44,6 +44,30 @@ SEARCHES = {
     "standby drill": "operate/standby/",
     "TocsinUplinkDown": "operate/runbooks/",
 }
+# The guide must be among the first three results. If it is not, add the missing words to docs/site/keywords.yml.
+QUESTIONS = {
+    "how do I acknowledge an incident": "on-call/respond/",
+    "close an incident by hand": "on-call/respond/",
+    "how do I mute an alert": "on-call/silences/",
+    "who is on call right now?": "on-call/shifts/",
+    "can someone take my shift tomorrow": "on-call/shifts/",
+    "alert fired but no notification": "on-call/explain/",
+    "merge related incidents": "on-call/outages/",
+    "how do I set up a rotation": "team-leads/schedules/",
+    "page the backup when nobody acks": "team-leads/escalation-policies/",
+    "only page during business hours": "team-leads/noise/",
+    "MTTA and MTTR": "team-leads/reports/",
+    "text message notifications": "team-leads/phone/",
+    "how much memory does it need?": "operate/install/",
+    "log in with Okta": "operate/single-sign-on/",
+    "read-only access for a user": "operate/authentication/",
+    "who changed the schedule": "operate/history/",
+    "disaster recovery": "operate/backup/",
+    "update to a new version": "operate/upgrading/",
+    "service won't start": "operate/troubleshooting/",
+    "tocsinctl schedule show": "reference/tocsinctl/",
+    "slack_configs": "reference/configuration/",
+}
 
 
 @pytest.fixture(scope="module")
@@ -110,17 +134,47 @@ def test_every_document_that_the_code_names_exists():
     assert [line for line in found if not (ROOT / line[line.rindex("docs/"):]).exists()] == []
 
 
-@pytest.mark.skipif(bool(browser.missing), reason=browser.missing)
-def test_search_finds_the_right_guide_first(site, tmp_path):
+@pytest.fixture(scope="module")
+def chromium(site, tmp_path_factory):
+    """Opens the site once for all searches, because each load builds the search index again."""
+    if browser.missing:
+        pytest.skip(browser.missing)
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(http.server.SimpleHTTPRequestHandler, directory=site))
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    base, chromium, found = f"http://127.0.0.1:{server.server_port}/", browser.Browser(str(tmp_path), 1280, 900), {}
+    chromium = browser.Browser(str(tmp_path_factory.mktemp("browser")), 1280, 900)
     try:
-        for query in SEARCHES:
-            chromium.open(f"{base}?q={query}")
-            link = wait_for(query, 120, lambda: chromium.run("return document.querySelector('.md-search-result__link')?.href"))
-            found[query] = urlsplit(link).path[1:]
+        chromium.open(f"http://127.0.0.1:{server.server_port}/?q=tocsin")
+        wait_for("the search index", 120, lambda: results(chromium))
+        yield chromium
     finally:
         chromium.close()
         server.shutdown()
-    assert found == SEARCHES
+
+
+def results(chromium):
+    return chromium.run("return [...document.querySelectorAll('.md-search-result__item > a:first-child')].map(a => a.pathname.slice(1))")
+
+
+def search(chromium, query):
+    enter = """const input = document.querySelector('.md-search__input');
+               input.value = arguments[0];
+               input.dispatchEvent(new KeyboardEvent('keyup'));"""
+    chromium.run(enter, "")
+    wait_for("an empty result list", 60, lambda: not results(chromium))
+    chromium.run(enter, query)
+    return wait_for(query, 60, lambda: results(chromium))
+
+
+def test_search_finds_the_right_guide_first(chromium):
+    assert {query: search(chromium, query)[0] for query in SEARCHES} == SEARCHES
+
+
+def test_search_answers_a_question_in_the_first_three_results(chromium):
+    found = {question: search(chromium, question)[:3] for question in QUESTIONS}
+    assert {question: guides for question, guides in found.items() if QUESTIONS[question] not in guides} == {}
+
+
+def test_search_results_do_not_show_the_keywords(chromium):
+    search(chromium, "disaster recovery")
+    shown = chromium.run("return [...document.querySelectorAll('.md-search-result .md-tag')].map(tag => tag.offsetParent !== null)")
+    assert shown and not any(shown)
