@@ -89,7 +89,7 @@ team-leads/escalation-policies.md:
 team-leads/noise.md: noisy, fatigue, fewer, spam, flapping, alerts, less, false positives, unimportant, page
 team-leads/noise.md#group-alerts-into-incidents:
   deduplicate, dedup, duplicate, merge, combine, aggregate, similar, grouping, deduplication, label, cluster, service, key, single,
-  incident, same
+  incident, same, separate, split, per host, each instance
 team-leads/noise.md#keep-minor-alerts-from-waking-people-at-night:
   low urgency, priority, severity, business, working, office, support, quiet hours, daytime, morning, overnight, weekend, defer, don't wake,
   woken, warnings, non-urgent, non-critical, urgent, outside, page
@@ -128,7 +128,7 @@ operate/install.md#hardware-requirements: memory, RAM, CPU, disk, sizing, size, 
 operate/install.md#build-container-images: Docker, Podman, OCI
 operate/setup.md:
   setup, production, deployment, Ansible, playbook, migrate, migration, cutover, parallel, shadow, set, replacing, switching, migrating,
-  step
+  step, existing, alertmanager.yml
 operate/setup.md#open-the-ports: firewall, network, port, rules, needed
 operate/setup.md#connect-prometheus: point, configure, send, alerts
 operate/setup-manual.md: setup, manual, manually, without Ansible, Puppet, Chef, gossip, peers
