@@ -38,6 +38,8 @@ def world(tmp_path_factory):
         w.run()
         for node in NODES.values():
             pid = w.processes[node].pid
+            if "libasan" in Path(f"/proc/{pid}/maps").read_text():
+                continue  # The sanitizer's allocator needs far more than the cap, so only the release build has one.
             cap = int(re.search(r"VmData:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) * KIB + MEMORY_CAP
             resource.prlimit(pid, resource.RLIMIT_DATA, (cap, cap))
         yield w
