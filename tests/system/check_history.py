@@ -172,20 +172,28 @@ def shared_duty(h, first, second):
             any(second["at"] - LEASE_S <= k["at"] <= second["at"] for k in h.kills))
 
 
+def is_about_other_alerts(first, second):
+    """Returns whether the second page is a separate message for firings that the first did not name (M2, unnamed firings in a run)."""
+    if first["body"]["tocsin"]["dedup_key"] == second["body"]["tocsin"]["dedup_key"]:
+        return False
+    named = [alert["labels"] for alert in first["body"]["alerts"]]
+    return bool(second["body"]["alerts"]) and all(alert["labels"] not in named for alert in second["body"]["alerts"])
+
+
 def repeat_faults(h):
     """A page comes twice only with a mark, and only for a reason."""
-    faults, seen = [], collections.defaultdict(list)
+    faults, seen, repeated = [], collections.defaultdict(list), 0
     for p in h.pages:
-        before = seen[tuple_of(p)]
+        before = [earlier for earlier in seen[tuple_of(p)] if not is_about_other_alerts(earlier, p)]
         if before:
+            repeated += 1
             cause = p["body"]["tocsin"]["possible_duplicate"]
             pair = f"{title_of(p)} {tuple_of(p)}, {p['at'] - before[-1]['at']:.1f} s apart, from {node_of(before[-1])} and {node_of(p)}"
             if not cause:
                 faults.append(f"repeated without a mark: {pair}")
             elif not explains(h, before[-1]["at"], p["at"]) and not shared_duty(h, before[-1], p):
                 faults.append(f"repeated ({cause}) though no node was killed or cut off: {pair}")
-        before.append(p)
-    repeated = sum(len(v) - 1 for v in seen.values())
+        seen[tuple_of(p)].append(p)
     return faults, repeated
 
 

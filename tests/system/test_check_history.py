@@ -17,11 +17,12 @@ def post(at, *changes, status=200, edge="fra1/e1"):
     return {"kind": "post", "began": T + at, "ended": T + at + 0.01, "edge": edge, "changes": [list(c) for c in changes], "status": status}
 
 
-def page(at, incident, title, step=0, cause="", node="g1"):
+def page(at, incident, title, step=0, cause="", node="g1", key="k1", sites=("fra1",)):
     return {"at": T + at, "path": "/pager", "status": 200,
             "body": {"groupLabels": {"alertname": title}, "externalURL": node,
+                     "alerts": [{"labels": {"alertname": title, "site": site}} for site in sites],
                      "tocsin": {"incident": incident, "generation": 1, "phase": 0, "round": 0, "step": step, "target": "pager",
-                                "reason": "step", "possible_duplicate": cause}}}
+                                "reason": "step", "possible_duplicate": cause, "dedup_key": key}}}
 
 
 def incident(ident, title, state, changes, member="firing"):
@@ -180,3 +181,11 @@ def test_what_a_node_that_was_cut_off_has_opened_late_is_no_loss():
     assert any("lost incident: B" in f for f in faults(rows, pages))
     rows.insert(0, {"kind": "cut", "name": "fra1>g1", "began": T, "ended": T + 60})
     assert not any("lost incident: B" in f for f in faults(rows, pages))
+
+
+@pytest.mark.parametrize("key, sites, is_sound", [
+    ("k2", ["ams1"], True), ("k1", ["ams1"], False), ("k2", ["fra1"], False), ("k2", ["ams1", "fra1"], False), ("k2", [], False)])
+def test_a_step_pages_again_without_a_mark_only_for_other_alerts_and_with_another_key(key, sites, is_sound):
+    rows, pages = sound()
+    pages += [page(30, "ia", "A", step=7), page(40, "ia", "A", step=7, key=key, sites=sites)]
+    assert (faults(rows, pages) == []) == is_sound
