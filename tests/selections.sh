@@ -42,4 +42,4 @@ BUSY+="|$(named compat config_conformance amtool chart cron schedules)|^docs_"
 # Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only low-priority work may run beside this test.
 ALONE=$(named compat rolling)
 # The long forms of these tests check deadlines, or assume that a node catches up in time.
-ALONE_IF_LONG="$ALONE|$(named compat cluster)|$(named system digests digests_scale mesh_netns restores simulate)"
+ALONE_IF_LONG="$ALONE|$(named compat cluster)|$(named system digests digests_scale mesh_netns restores simulate storm)"
