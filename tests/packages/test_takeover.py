@@ -45,8 +45,13 @@ receivers:
 
 
 @pytest.fixture(scope="module")
-def system():
-    return bare_system(), package("PACKAGES", ROOT, "HEAD")
+def packages():
+    return package("PACKAGES", ROOT, "HEAD")
+
+
+@pytest.fixture
+def system(packages):
+    return bare_system(), packages  # Each call gives the hosts an empty directory.
 
 
 def edit(hosts, name, old, new):
