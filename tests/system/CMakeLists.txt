@@ -26,11 +26,17 @@ target_link_libraries(copy_history PRIVATE global_io)
 set(environment TOCSINCTL=$<TARGET_FILE:tocsinctl> PROGRAMS=${CMAKE_BINARY_DIR} CRASHVFS=$<TARGET_FILE:crashvfs>
     CLOCK_SHIFT=$<TARGET_FILE:clock_shift> FETCHED=${CMAKE_CURRENT_BINARY_DIR}/debian)
 
+# The long tier runs larger forms of the tests, all with sanitizers, and six at a time.
+set(timeout 900)
+if("$ENV{TOCSIN_LONG}" STREQUAL "1")
+    set(timeout 5400)
+endif()
+
 # Registers the pytest file test_<stem>.py of the current directory as the test system_<name>. Further arguments are passed to pytest.
 function(tocsin_pytest_part name stem)
     add_test(NAME system_${name}
         COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_${stem}.py ${ARGN})
-    set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 900 COST 100 ENVIRONMENT "${environment}")
+    set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT ${timeout} COST 100 ENVIRONMENT "${environment}")
 endfunction()
 
 # Registers the file test_<stem>.py as the test system_<stem>, for each given stem.

@@ -3,4 +3,3 @@ tocsin_pytest(alertmanager_035 backtest backtest_alertmanager backtest_compariso
     central_cluster compare_pages cutover daily_commands forward_receivers import_accounts import_failures import_policies import_schedules
     import_schemas missing_receivers rejected_credentials sender_setups team_paths)
 set_property(TEST system_backtest_alertmanager APPEND PROPERTY ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/compat")
-set_tests_properties(system_import_schedules system_import_failures PROPERTIES TIMEOUT 5400) # For TOCSIN_LONG=1.
