@@ -5,6 +5,7 @@ docs_dir: site # site/hooks.py replaces this with the directory of this file, wh
 site_dir: ../build/site
 hooks: [site/hooks.py]
 extra_css: [site/search.css]
+extra_javascript: [site/search.js]
 strict: true
 
 theme:

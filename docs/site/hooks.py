@@ -31,7 +31,8 @@ def on_config(config: Any) -> None:
 
 
 def on_files(files: Any, config: Any) -> None:
-    for file in [file for file in files if file.src_uri.startswith(NOT_PUBLISHED) and file.src_uri not in config["extra_css"]]:
+    assets = [str(path) for path in config["extra_css"] + config["extra_javascript"]]
+    for file in [file for file in files if file.src_uri.startswith(NOT_PUBLISHED) and file.src_uri not in assets]:
         files.remove(file)
 
 

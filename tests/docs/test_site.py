@@ -49,6 +49,7 @@ QUESTIONS = {
     "how do I acknowledge an incident": "on-call/respond/",
     "close an incident by hand": "on-call/respond/",
     "how do I mute an alert": "on-call/silences/",
+    "holiday?": "on-call/shifts/",
     "who is on call right now?": "on-call/shifts/",
     "can someone take my shift tomorrow": "on-call/shifts/",
     "alert fired but no notification": "on-call/explain/",
@@ -172,6 +173,10 @@ def test_search_finds_the_right_guide_first(chromium):
 def test_search_answers_a_question_in_the_first_three_results(chromium):
     found = {question: search(chromium, question)[:3] for question in QUESTIONS}
     assert {question: guides for question, guides in found.items() if QUESTIONS[question] not in guides} == {}
+
+
+def test_search_finds_a_flag_with_its_dashes(chromium):
+    assert search(chromium, "--web.external-url") == search(chromium, "web.external-url")
 
 
 def test_search_results_do_not_show_the_keywords(chromium):
