@@ -203,7 +203,7 @@ def matcher(kind, name, op, pattern, quoted=None):
     return {"type": "TYPE_" + kind, "name": name, "pattern": pattern, "rendered": f'{name}{op}"{quoted or pattern}"'}
 
 
-def facts():
+def facts(version):
     """What Alertmanager 0.34.0 writes of that story."""
     known = {
         ("critical", "y"): ("7511573391590474424", "16727885720296670458"),
@@ -273,7 +273,7 @@ def facts():
         return {"labels": names(*a), "fingerprint": known[a][0]}
 
     found = [
-        {"alertmanagerStartupEvent": {"version": "0.35.0", "buildContext": "buildContext"}},
+        {"alertmanagerStartupEvent": {"version": version, "buildContext": "buildContext"}},
         {"alertmanagerShutdownEvent": {}},
         {"silenceCreated": {"silence": silence("LATER", "new disks")}},
         {"silenceUpdated": {"silence": silence("LAST", "newer disks")}},
@@ -320,10 +320,11 @@ def differences(a, b):
 )
 def test_events_are_those_of_alertmanager(start, program):
     d = start(program)
+    version = "0.35.0" if program == EDGE else request(d.url + "/api/v2/status")[1]["versionInfo"]["version"]
     names = tell(d)
     events = d.read()
     assert d.posted() == events[: len(d.posted())]
-    assert differences(story(events, names), facts()) == ([], [])
+    assert differences(story(events, names), facts(version)) == ([], [])
 
 
 def test_a_reload_changes_the_outputs_but_not_to_kafka(start):
