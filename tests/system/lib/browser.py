@@ -99,9 +99,13 @@ class Browser:
         return self.run("return document.body.innerText")
 
     def until(self, text: str, seconds: float = 60) -> str:
-        """The page's text once it has this."""
+        """Waits for the text, and returns all text. It ignores the last announcement for screen readers, which outlasts its view."""
+        def found() -> str | None:
+            whole, announced = self.run("return [document.body.innerText, document.getElementById('voice')?.innerText ?? '']")
+            return whole if whole.count(text) > announced.count(text) else None
+
         try:
-            return wait_for(text, seconds, lambda: text in self.text() and self.text())
+            return wait_for(text, seconds, found)
         except TimeoutError as e:
             raise AssertionError(f"no {text!r} in:\n{self.text()}") from e
 
