@@ -3,6 +3,7 @@
  * exits with status 1 if there are any. */
 #include "tests/sim/checks/check.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -140,6 +141,7 @@ static void on_action(struct sim *s, struct sim_event *e)
     for (char *t = strtok_r(e->text, " ", &save); t != NULL && n < WORDS_MAX;
          t = strtok_r(NULL, " ", &save))
         w[n++] = t;
+    assert(n > 0);
     node = n > 1 ? sim_node_by_name(s, w[1]) : -1;
     site = n > 2 ? site_of(s, w[1]) : -1;
     sim_trace(s, "deed: %s %s", w[0], n > 1 ? w[1] : "");
