@@ -1,9 +1,10 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(tocsin VERSION 0.8.0 LANGUAGES C CXX)
 
-set(CMAKE_C_STANDARD 17)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_EXTENSIONS ON)
-set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # No source uses modules, and clang would need an additional program for the scan.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(TOCSIN_WERROR "Warnings are errors" ON)
 option(TOCSIN_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)

@@ -127,7 +127,7 @@ def check_unbuilt(source, build):
 def check_headers(source, build):
     for name in tracked(source, (".h",)):
         out = subprocess.run(
-            ["gcc", "-std=gnu17", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
+            ["gcc", "-std=gnu2x", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
              "-fsyntax-only", "-x", "c", "-"],
             input=f'#include "{name}"\n', capture_output=True, text=True)
         if out.returncode != 0:
@@ -149,7 +149,7 @@ def check_bugs(source, build):
             yield out.stderr.strip()
             return
         names = sorted(os.path.join(folder, name) for folder, _, files in os.walk(copy) for name in files)
-        out = subprocess.run(["gcc", "-std=gnu17", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
+        out = subprocess.run(["gcc", "-std=gnu2x", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
                               "-include", os.path.join(source, "tests/sim/bugs.h"), "-fsyntax-only", *names],
                              capture_output=True, text=True)
         for line in out.stderr.splitlines():
