@@ -56,6 +56,17 @@ def test_the_mail_and_trap_programs_find_their_modules_but_no_package_depends_on
     assert not re.search(r"^(Depends|Recommends):.*python", read("deploy/debian/control"), re.MULTILINE)
 
 
+def test_the_image_has_a_library_from_another_prefix_next_to_libc(tmp_path):
+    (tmp_path / "library.c").write_text("int status(void) { return 0; }")
+    (tmp_path / "main.c").write_text("int status(void); int main(void) { return status(); }")
+    subprocess.run(["gcc", "-shared", "-fPIC", "library.c", "-o", "libother.so"], cwd=tmp_path, check=True)
+    subprocess.run(["gcc", "main.c", "-L.", "-lother", "-o", "tocsinctl"], cwd=tmp_path, check=True)
+    subprocess.run([os.path.join(ROOT, "deploy/lib/image_root"), "tocsin-edge", tmp_path / "image"], check=True,
+                   env={**os.environ, "PROGRAM_FILE": str(tmp_path / "tocsinctl"), "LD_LIBRARY_PATH": str(tmp_path)})
+    (libc,) = (tmp_path / "image").rglob("libc.so.6")
+    assert list((tmp_path / "image").rglob("libother.so")) == [libc.with_name("libother.so")]
+
+
 SCRIPTS = ["tocsin-takeover", "archive-files/install",
            *(f"debian/{n}" for n in sorted(os.listdir(DEBIAN)) if n.endswith(("inst", "rm")))]
 
