@@ -8,7 +8,7 @@ from pathlib import Path
 
 from browser import Browser
 
-AXE_VERSION = "4.10.3"
+AXE_VERSION = "4.14.2"
 
 # Measuring contrast takes most of axe's time. This script limits it to one element for each chain of tags, classes and states.
 SAMPLE_CONTRAST = """{
