@@ -21,6 +21,8 @@
 #include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
 
+#include <stdio.h>
+
 #define COMPONENT "standby"
 /* Maximum number of alerts listed in a page. Further alerts are only counted. */
 #define ALERTS_MAX 30
