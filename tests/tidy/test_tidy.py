@@ -53,10 +53,10 @@ def main():
             archive(build, name, "int %s;" % name.replace(".", "_"))
         write(os.path.join(build, "compile_commands.json"), "[]")
         for name in ["time", "getenv", "rand", "socket", "setlocale", "localtime", "pthread_create", "fopen"]:
-            archive(build, "libcore.a", f"long {name}(); long f(void) {{ return {name}(0, 0, 0, 0); }}")
+            archive(build, "libcore.a", f"long {name}(void); long f(void) {{ return {name}(); }}")
             expect(f"the core calls {name}", "purity", tree, build, f"calls {name}")
         archive(build, "libcore.a", "long base_now(void); long f(void) { return base_now(); }")
-        archive(build, "libbase.a", "long clock_gettime(); long base_now(void) { return clock_gettime(0, 0); }")
+        archive(build, "libbase.a", "long clock_gettime(void); long base_now(void) { return clock_gettime(); }")
         expect("base wraps a clock", "purity", tree, build, "calls clock_gettime")
         write(os.path.join(core, "x.c"), '#include "common/io/sys/loop.h"\n')
         expect("a file nobody builds", "unbuilt", tree, build, "nobody builds")
