@@ -25,6 +25,7 @@ class World:
         self.cluster.mesh = edges > 1
         self.alerts = {site: company.alerts(site) for site in SITES}
         self.receiver = Receiver(self.cluster.port("receiver"), self.cluster.path("pages.jsonl"))
+        self.booted = ""  # The events from add_history() are older, and have the same users and sites.
 
     def find(self, title: str) -> Any:
         return next((i for i in self.cluster.incidents("g1") if i["title"].startswith(title)), None)
@@ -112,6 +113,7 @@ class World:
             hashed = f.read().split()[-1]
             f.writelines(f"  {name}: {hashed}\n" for team in company.TEAMS for name in company.members(team))
             f.write(f"  {company.VIEWER}: {hashed}\n")
+        self.booted = moment(0)
         c.start_all()
         for site in SITES:
             wait_for(f"paging duty for {site}", 120, functools.partial(c.duty_holder, site))

@@ -123,12 +123,14 @@ def test_hostile_values_stay_text(night: Night) -> None:
 
 
 def history_at(world: World, what: str, **fields: str) -> tuple[str, str]:
-    """Returns the address and the node of the history that ends with the first such event.
+    """Returns the address and the node of the history that ends with the first such event since the nodes started.
 
     The view shows only the latest 100 events, and the escalations add more of them the longer the other tests take."""
+    query = urllib.parse.urlencode({"limit": 1000, "since": world.booted})
+
     def find() -> tuple[str, str] | None:
         for node in world.cluster.globals:
-            for line in reversed(world.cluster.ask(node, "/api/v1/history?limit=1000")[1]["lines"]):
+            for line in reversed(world.cluster.ask(node, f"/api/v1/history?{query}")[1]["lines"]):
                 if line["what"] == what and fields.items() <= line.items():
                     return f"history?until={datetime.fromtimestamp((line['at_ms'] + 2) / 1000, UTC):%FT%T.%f}Z", node
         return None
