@@ -360,8 +360,7 @@ static void on_client_gone(struct global *g, uint64_t request_id)
  * handled, so that the input is never processed under an expired term of paging duty. */
 static void begin_step(struct global *g, struct now now, struct out *out)
 {
-    g->context.now = now;
-    g->context.now.wall_ms += clocks_corrected_ms(g);
+    g->context.now = clocks_now(g, now, out);
     release_retired(g); /* The previous step's output has been processed by now. */
     global_cluster_begin(g, out);
     if (!g->context.started)

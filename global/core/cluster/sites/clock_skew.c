@@ -18,6 +18,8 @@ struct clocks {
     /* How far the majority of clocks is ahead of this machine's clock. `now` already includes this
      * correction. */
     int64_t corrected_ms;
+    /* When this machine booted, according to its uncorrected wall clock in the current step. */
+    int64_t booted_wall_ms;
     int64_t compare_mono_ms;
     enum clock_verdict verdict; /* Verdict on this node's clock. */
     bool is_outvoted;           /* From the last heartbeat of any edge. */
@@ -115,19 +117,12 @@ static void update_verdict(struct global *g, enum clock_verdict *verdict, struct
     }
 }
 
-/* Returns this machine's boot time according to its uncorrected wall clock. */
-static int64_t booted_wall_ms(const struct global *g, int64_t corrected_ms)
-{
-    return node_now(g).wall_ms - corrected_ms - node_now(g).mono_ms;
-}
-
-static void store_correction(const struct global *g, int64_t corrected_ms, struct out *out)
+static void store_correction(const struct clocks *c, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
 
-    JSON_OBJECT(&w, KV("corrected_ms", corrected_ms),
-                KV("booted_ms", booted_wall_ms(g, node_modules(g)->clocks->corrected_ms)));
+    JSON_OBJECT(&w, KV("corrected_ms", c->corrected_ms), KV("booted_ms", c->booted_wall_ms));
     out_put(out, GLOBAL_ROW_META, STR("clock"), buf_str(&b));
 }
 
@@ -137,39 +132,77 @@ bool clocks_restore(struct global *g, struct json_object *row)
 
     if (JSON_GET(row, NULL, INTO("corrected_ms", &corrected_ms), INTO("booted_ms", &booted_ms)) < 0)
         return false;
-    if (llabs(booted_wall_ms(g, 0) - booted_ms) < CLOCKS_AGREE_MS)
+    if (llabs(node_modules(g)->clocks->booted_wall_ms - booted_ms) < CLOCKS_AGREE_MS)
         node_modules(g)->clocks->corrected_ms = corrected_ms;
     return true;
 }
 
 /* Returns whether to use the time of the only live edge. A correction lasts while that edge agrees
  * with it, because the global node that confirmed it may have stopped. */
-static bool follows_only_edge(const struct clocks *c, int64_t ahead_ms)
+static bool follows_only_edge(const struct clocks *c, int64_t ahead_ms, int64_t kept_ms)
 {
     return llabs(ahead_ms) >= CLOCKS_AGREE_MS &&
-           (c->is_outvoted || llabs(ahead_ms - c->corrected_ms) < CLOCKS_AGREE_MS);
+           (c->is_outvoted || llabs(ahead_ms - kept_ms) < CLOCKS_AGREE_MS);
 }
 
-static void compare_clocks(struct global *g, struct out *out)
+/* Sets the correction that gives this node the majority's time. `kept_ms` is the correction that
+ * keeps its current time, which applies if no edge is live. Returns whether any edge is live. */
+static bool correct(struct global *g, int64_t kept_ms, struct out *out)
 {
+    struct clocks *c = node_modules(g)->clocks;
     struct clock_offsets all = collect_offsets(g);
-    size_t most;
+    size_t most, edges = all.n;
     int64_t ahead = time_ahead_ms(&all, &most);
 
-    if (all.n == 0) /* Without live edges, as after a start, keep the current correction. */
-        return;
-    if (all.n == 1 && follows_only_edge(node_modules(g)->clocks, all.v[0]))
+    if (edges == 0)
+        ahead = llabs(kept_ms) < CLOCKS_AGREE_MS ? 0 : kept_ms;
+    else if (edges == 1 && follows_only_edge(c, all.v[0], kept_ms))
         ahead = all.v[0];
-    if (ahead != node_modules(g)->clocks->corrected_ms &&
-        (ahead == 0 || llabs(ahead - node_modules(g)->clocks->corrected_ms) >= CLOCKS_AGREE_MS)) {
+    if (ahead != c->corrected_ms &&
+        (ahead == 0 || llabs(ahead - c->corrected_ms) >= CLOCKS_AGREE_MS)) {
         OUT_LOG(out, LOG_WARN, "clocks",
                 ahead == 0
                     ? "system clock is correct again"
                     : "system clock disagrees with most other nodes; using their time instead",
-                KV("ahead_ms", -ahead), KV("agree", most), KV("of", all.n + 1));
-        store_correction(g, ahead, out);
-        node_modules(g)->clocks->corrected_ms = ahead;
+                KV("ahead_ms", -ahead), KV("agree", most), KV("of", edges + 1));
+        for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
+            s->time_ahead_ms -= ahead - c->corrected_ms;
+        c->corrected_ms = ahead;
+        store_correction(c, out);
     }
+    VEC_CLEAR(&all);
+    return edges > 0;
+}
+
+/* The edges' clocks were measured against the system clock as it was before the step. */
+static void follow_clock_step(struct global *g, int64_t step_ms, struct out *out)
+{
+    int64_t corrected_ms = node_modules(g)->clocks->corrected_ms;
+
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        s->clock_ahead_ms -= step_ms;
+        s->time_ahead_ms -= step_ms;
+    }
+    /* Only a corrected time was known to be right. Otherwise, the step may be a repair. */
+    (void)correct(g, corrected_ms != 0 ? corrected_ms - step_ms : 0, out);
+}
+
+struct now clocks_now(struct global *g, struct now machine, struct out *out)
+{
+    struct clocks *c = node_modules(g)->clocks;
+    int64_t step_ms = machine.wall_ms - machine.mono_ms - c->booted_wall_ms;
+
+    c->booted_wall_ms += step_ms;
+    if (node_context(g)->started && llabs(step_ms) >= CLOCKS_AGREE_MS)
+        follow_clock_step(g, step_ms, out);
+    machine.wall_ms += c->corrected_ms;
+    return machine;
+}
+
+static void compare_clocks(struct global *g, struct out *out)
+{
+    if (!correct(g, node_modules(g)->clocks->corrected_ms, out))
+        return;
     update_verdict(g, &node_modules(g)->clocks->verdict, STR_EMPTY, str_from(node_name(g)),
                    -node_modules(g)->clocks->corrected_ms, out);
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
@@ -177,7 +210,6 @@ static void compare_clocks(struct global *g, struct out *out)
             update_verdict(g, &s->clock_verdict, str_from(s->site->name), str_from(s->node),
                            s->clock_ahead_ms - node_modules(g)->clocks->corrected_ms, out);
     }
-    VEC_CLEAR(&all);
 }
 
 int64_t clocks_run(struct global *g, struct out *out)

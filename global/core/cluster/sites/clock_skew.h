@@ -8,6 +8,7 @@
 #pragma once
 
 #include "common/base/base.h"
+#include "common/base/now.h"
 
 /* Clocks that differ by less than this agree. A heartbeat is in transit for a few seconds at
  * most. */
@@ -22,6 +23,10 @@ struct stream;
 
 struct clocks *clocks_new(void);
 
+/* Returns the time for this engine step, which is the machine's time plus the correction. If the
+ * system clock has been set, it first updates the correction, so that no decision uses a time that
+ * the majority contradicts (R21). */
+struct now clocks_now(struct global *g, struct now machine, struct out *out);
 /* Records the clock from an edge's heartbeat. `wall_ms` is the time on the edge's machine, and
  * `corrected_ms` is the correction that the edge applies to it. `is_outvoted` means that most
  * of the clocks that the edge knows agree with its clock, and this node's clock does not. */

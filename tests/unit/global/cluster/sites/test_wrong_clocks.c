@@ -1,4 +1,5 @@
 /* Tests that clock differences between nodes and edges do not affect paging. */
+#include "common/base/text/time_text.h"
 #include "global/core/cluster/sites/clock_skew.h"
 #include "global/core/incidents/paging/reconcile.h"
 #include "tests/unit/global/cluster_pair.h"
@@ -158,6 +159,76 @@ static void setting_the_system_clock_discards_the_correction(void **state)
     world_clear(&w);
 }
 
+/* Starts a node with an alert that is silenced for two hours. The edges' clocks are `ahead_ms`
+ * ahead of its system clock. */
+static void start_with_silenced_alert(struct world *w, int64_t ahead_ms)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct str ends, body;
+
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
+    run_with_three_edges(w, ahead_ms, 2 * MS_PER_MIN);
+    ends = time_rfc3339_ms(a, w->now.wall_ms + ahead_ms + 2 * MS_PER_H);
+    body = arena_fmt(a,
+                     "{\"matchers\":[{\"name\":\"team\",\"value\":\"plat\",\"isRegex\":false}],"
+                     "\"startsAt\":\"2000-01-01T00:00:00Z\",\"endsAt\":\"" STR_FMT "\","
+                     "\"createdBy\":\"alice\",\"comment\":\"Maintenance\"}",
+                     STR_ARG(ends));
+    assert_int_equal(world_status(w, web(w, "POST", "/api/v2/silences", "", body.p)), 200);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
+    run_with_three_edges(w, ahead_ms, MS_PER_MIN);
+}
+
+/* The clock either becomes wrong, is repaired, or goes from one wrong time to another. */
+static void a_silence_outlasts_a_step_of_the_system_clock(void **state)
+{
+    static const int64_t offsets_ms[] = {-14 * MS_PER_H, 0, 14 * MS_PER_H};
+
+    (void)state;
+    for (size_t from = 0; from < ARRAY_SIZE(offsets_ms); from++) {
+        for (size_t to = 0; to < ARRAY_SIZE(offsets_ms); to++) {
+            struct world w;
+
+            start_with_silenced_alert(&w, offsets_ms[from]);
+            w.now.wall_ms += offsets_ms[from] - offsets_ms[to];
+            tick(&w);
+            assert_int_equal(clocks_corrected_ms(global_of_world(&w)), offsets_ms[to]);
+            run_with_three_edges(&w, offsets_ms[to], 2 * MS_PER_MIN);
+            assert_int_equal(pages_to(&w, "http://pager/"), 0);
+            run_with_three_edges(&w, offsets_ms[to], 2 * MS_PER_H - 2 * MS_PER_MIN);
+            assert_int_equal(pages_to(&w, "http://pager/"), 1);
+            world_clear(&w);
+        }
+    }
+}
+
+static void a_restart_keeps_the_correction_for_a_step(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start_with_silenced_alert(&w, 0);
+    w.now.wall_ms += MS_PER_DAY;
+    tick(&w);
+    world_restart(&w);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), -MS_PER_DAY);
+    world_clear(&w);
+}
+
+static void a_step_of_all_clocks_is_accepted_at_the_next_comparison(void **state)
+{
+    struct world w;
+
+    (void)state;
+    start_with_silenced_alert(&w, 0);
+    w.now.wall_ms += 3 * MS_PER_H;
+    run_with_three_edges(&w, 0, 40 * MS_PER_S);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    assert_int_equal(count(&w), 1); /* There is no alarm about a clock. */
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +237,9 @@ int main(void)
         cmocka_unit_test(a_healthy_job_opens_no_incident_despite_clock_skew),
         cmocka_unit_test(an_ack_survives_a_restart_with_a_fast_system_clock),
         cmocka_unit_test(setting_the_system_clock_discards_the_correction),
+        cmocka_unit_test(a_silence_outlasts_a_step_of_the_system_clock),
+        cmocka_unit_test(a_restart_keeps_the_correction_for_a_step),
+        cmocka_unit_test(a_step_of_all_clocks_is_accepted_at_the_next_comparison),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
