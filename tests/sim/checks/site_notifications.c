@@ -114,7 +114,10 @@ static int64_t deadline(const struct sim *s, const struct h_transition *t)
     for (int k = 0; from >= 0 && k < s->edges_n; k++) {
         int64_t to = t->received_at[k] + (t->firing ? FIRING_DEADLINE_MS : RESOLVED_DEADLINE_MS);
 
-        if (t->received_at[k] > 0 && to < soonest &&
+        /* As in Alertmanager, a resolve that ends in the edge's future waits for a resend, and
+         * resends can be lost. */
+        to = max_i64(to, t->known_at[k] + FIRING_DEADLINE_MS);
+        if (t->known_at[k] > 0 && to < soonest &&
             !check_edge_fault(s, sim_site_edge(s, site, k), from, to) &&
             !got_stale_alerts(s, sim_site_edge(s, site, k), t->t, to))
             soonest = to;
