@@ -301,7 +301,9 @@ static bool matches_changed_silence(const struct global_silences *t, struct labe
     VEC_EACH (&t->changed, const struct silence_id, n) {
         const struct silence *s = silence_set_find_stored(t->set, str_from(n->id));
 
-        for (size_t i = 0; s != NULL && i < s->sets_n; i++) {
+        if (s == NULL) /* The silence has been deleted since, so its matchers are unknown. */
+            return true;
+        for (size_t i = 0; i < s->sets_n; i++) {
             if (matchers_match(&s->sets[i], l))
                 return true;
         }

@@ -104,6 +104,23 @@ static void a_silenced_alert_is_not_paged(void **state)
     world_clear(&w);
 }
 
+/* The clock jumps past both the end of the silence and its retention period. */
+static void a_firing_alert_is_paged_when_its_silence_expires_and_is_deleted(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w);
+    (void)id_of(&w, post(&w, "team", "plat", ""));
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 30000);
+    assert_int_equal(pages_to(&w, "http://pager/"), 0);
+    w.now.wall_ms += GLOBAL_SILENCES_RETENTION_MS + MS_PER_DAY;
+    tick(&w);
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
+    world_clear(&w);
+}
+
 static void a_firing_alert_is_paged_when_its_silence_expires(void **state)
 {
     struct world w;
@@ -557,6 +574,7 @@ int main(void)
         cmocka_unit_test(the_author_is_notified_when_a_long_silence_ends),
         cmocka_unit_test(a_silenced_alert_is_not_paged),
         cmocka_unit_test(a_firing_alert_is_paged_when_its_silence_expires),
+        cmocka_unit_test(a_firing_alert_is_paged_when_its_silence_expires_and_is_deleted),
         cmocka_unit_test(a_silent_site_can_be_silenced),
         cmocka_unit_test(a_silence_survives_a_restart),
         cmocka_unit_test(a_silence_that_cannot_be_stored_has_no_effect),
