@@ -444,18 +444,13 @@ static void hash_choose(const struct web_config *w, struct login *l)
     str_copy(l->hash, sizeof(l->hash), (user != NULL ? user : &w->file.users[0])->hash);
 }
 
-/* The password may have changed while it was being checked. */
-static bool is_still_valid(const struct web_config *w, const struct login *l)
-{
-    const struct web_user *user = local_logins_find(&w->local, str_from(l->user));
-
-    return l->valid && user != NULL && str_eq_c(user->hash, l->hash);
-}
+static void login_begin(struct web_config *w, const struct http_request *req, struct login *l);
 
 static void login_done(void *arg)
 {
     struct login *l = arg;
     struct web_config *w = l->web;
+    const struct web_user *user = local_logins_find(&w->local, str_from(l->user));
 
     TAILQ_REMOVE(&w->logins, l, link);
     w->logins_n--;
@@ -463,8 +458,13 @@ static void login_done(void *arg)
     if (!l->valid && result_find(w->results, l->key) == NULL)
         login_throttle_failed(&w->throttle, l->client, clock_mono_ms());
     result_store(&w->results, RESULTS_MAX, l->key, l->valid);
+    /* The hash was replaced during the check, possibly by another one of the same password. */
+    if (l->req != NULL && user != NULL && !str_eq_c(user->hash, l->hash)) {
+        login_begin(w, l->req, l);
+        return;
+    }
     if (l->req != NULL)
-        admit_or_reject(w, l->req, l, is_still_valid(w, l));
+        admit_or_reject(w, l->req, l, l->valid && user != NULL);
     login_free(l);
 }
 

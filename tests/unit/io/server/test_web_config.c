@@ -16,6 +16,9 @@
 
 /* The bcrypt hash of "secret", with cost 4. */
 #define SECRET "$2b$04$HBGfGmVgz4o7cZt61MSLVOtoxPy/dndhWel9yVOWFL/dNQ3MYxaxG"
+/* The same password with another salt, and another password. */
+#define RESALTED "$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW"
+#define CHANGED "$2b$04$abcdefghijklmnopqrstuu5XQl64I3WPWSJw.ftK7xXCrRn1r6QJi"
 #define ANN_SECRET "YW5uOnNlY3JldA==" /* Base64 of "ann:secret". */
 #define ANN_WRONG "YW5uOndyb25n"      /* Base64 of "ann:wrong". */
 #define EVE_SECRET "ZXZlOnNlY3JldA==" /* Base64 of "eve:secret". */
@@ -25,6 +28,7 @@ struct fixture {
     struct loop *loop;
     struct http_server *server;
     struct web_config *web;
+    struct http_guard guard;
     char *dir, *path;
     uint16_t port;
     unsigned requests;
@@ -91,7 +95,8 @@ static void start(struct fixture *f, const char *text)
         fail_msg("%s", f->err.text);
     error_list_clear(&m);
     o.tls = web_config_tls(f->web);
-    o.guard = web_config_guard(f->web);
+    f->guard = *web_config_guard(f->web);
+    o.guard = &f->guard;
     f->server = http_server_new(f->loop, NULL);
     assert_int_equal(http_server_listen(f->server, &o, &f->port, &f->err), 0);
 }
@@ -271,6 +276,41 @@ static void client_can_disconnect_during_the_password_check(void **state)
     for (int i = 0; i < 20; i++)
         step_loop(f);
     assert_int_equal(f->requests, 0);
+}
+
+static void authenticate_and_reload(const struct http_request *req, void *web)
+{
+    struct err err;
+
+    web_config_guard(web)->authenticate(req, web);
+    assert_int_equal(web_config_reload(web, &err), 0);
+}
+
+/* Returns the response to a login of ann, during which the file is reloaded with this text. */
+static const char *log_in_during_reload(struct fixture *f, const char *text)
+{
+    start(f, USERS);
+    f->guard.authenticate = authenticate_and_reload;
+    write_file(f->path, text);
+    return read_response(f, send_request(f, "/", "Basic " ANN_SECRET));
+}
+
+static void a_new_hash_of_the_same_password_does_not_interrupt_a_login(void **state)
+{
+    assert_contains(log_in_during_reload(*state, "basic_auth_users:\n  ann: " RESALTED "\n"),
+                    "user=ann;");
+}
+
+static void a_password_that_changes_during_a_login_is_rejected(void **state)
+{
+    assert_contains(log_in_during_reload(*state, "basic_auth_users:\n  ann: " CHANGED "\n"),
+                    " 401 ");
+}
+
+static void a_user_who_is_removed_during_a_login_is_rejected(void **state)
+{
+    assert_contains(log_in_during_reload(*state, "basic_auth_users:\n  eve: " SECRET "\n"),
+                    " 401 ");
 }
 
 static void reload_applies_valid_files_and_ignores_invalid_ones(void **state)
@@ -567,6 +607,9 @@ int main(void)
         TEST(malformed_credentials_are_rejected),
         TEST(too_many_concurrent_logins_get_429),
         TEST(client_can_disconnect_during_the_password_check),
+        TEST(a_new_hash_of_the_same_password_does_not_interrupt_a_login),
+        TEST(a_password_that_changes_during_a_login_is_rejected),
+        TEST(a_user_who_is_removed_during_a_login_is_rejected),
         TEST(reload_applies_valid_files_and_ignores_invalid_ones),
         TEST(headers_are_added_to_every_response),
         TEST(requests_are_rate_limited),
