@@ -55,21 +55,28 @@ def source(entry: dict[str, Any]) -> str:
     return document + separator + anchor
 
 
+def plain_text(title: str) -> str:
+    """Titles contain HTML in Material 9."""
+    return html.unescape(re.sub(r"<[^>]+>", "", title))
+
+
 def words(text: str) -> set[str]:
-    """Splits text into words, because the search does not split a tag. Titles contain HTML in Material 9."""
-    return set(re.findall(r"\w+(?:['.]\w+)*", html.unescape(re.sub(r"<[^>]+>", "", text)).lower()))
+    """Splits text into words, because the search does not split a tag."""
+    return set(re.findall(r"\w+(?:['.]\w+)*", text.lower()))
 
 
 def add_tags(entries: dict[str, Any], keywords: dict[str, str]) -> None:
     """Turns headings and keywords into the tags of the search entries. The theme ranks a match in a tag above all other matches."""
-    titles = {name: words(entry["title"]) for name, entry in entries.items()}
+    titles = {name: words(plain_text(entry["title"])) for name, entry in entries.items()}
     own = {name: titles[name] | words(keywords.get(name, "")) for name in entries}
     for name, entry in entries.items():
         document = name.partition("#")[0]
-        if name != document and document.endswith("-api.md") and name not in keywords:
-            continue  # An endpoint's heading, such as "Acknowledge an incident", would outrank the guide for that task.
         tags = own[name] | own[document]
-        if document.startswith("reference/"):
+        if name != document and document.endswith("-api.md") and name not in keywords:
+            # The words of an API heading would outrank the guide for that task, so only an endpoint's path is a tag. The search splits a
+            # query at dashes.
+            entry["tags"] = re.findall(r" (/[^-]+)", plain_text(entry["title"]))
+        elif document.startswith("reference/"):
             entry["tags"] = sorted(tags)
         else:
             # A guide also gets the words of its sections, and the words of a heading count twice.
@@ -89,4 +96,5 @@ def on_post_build(config: Any) -> None:
     for name in sorted(keywords.keys() - entries.keys()):
         log.warning("%s lists %s, which is not a document or heading in the manual. Correct or remove the entry.", KEYWORDS, name)
     add_tags(entries, keywords)
+    index["config"]["pipeline"] = ["trimmer", "stopWordFilter"]  # Makes Material 9 remove the punctuation around words, as Material 8 does.
     path.write_text(json.dumps(index), encoding="utf-8")

@@ -1,11 +1,21 @@
-/* The theme sends the query to Lunr in a worker. Lunr treats a question mark as part of a word, and a colon or a leading dash as an
- * operator, so a question, a flag or a pasted error message would find nothing. Material 8 and 9 have no common hook for the query. */
+/* The theme sends the query to Lunr in a worker. Lunr removes the punctuation around a word from its index but not from a query, and treats
+ * a colon, a leading dash or a plus sign as an operator, so a question, a flag, a path or a quoted error message would find nothing.
+ * Material 8 and 9 have no common hook for the query. */
 const sendToWorker = Worker.prototype.postMessage;
+
+/** @param {string} query */
+function withoutPunctuation(query) {
+  return query
+    .split(/[\s?!,:]+/)
+    .map((word) => word.replace(/^\W+|\W+$/g, ""))
+    .join(" ")
+    .trim();
+}
 
 Object.assign(Worker.prototype, {
   /** @this {Worker} @param {{data?: unknown}} message */
   postMessage(message) {
     const { data } = message;
-    sendToWorker.call(this, typeof data === "string" ? { ...message, data: data.replace(/[?!,:]|(^|\s)-+/g, " ").trim() } : message);
+    sendToWorker.call(this, typeof data === "string" ? { ...message, data: withoutPunctuation(data) } : message);
   },
 });

@@ -179,6 +179,26 @@ def test_search_finds_a_flag_with_its_dashes(chromium):
     assert search(chromium, "--web.external-url") == search(chromium, "web.external-url")
 
 
+@pytest.mark.parametrize(("query", "reference"), [
+    ("POST /api/v1/incidents/{id}/reassign", "reference/global-api/"),
+    ("DELETE /api/v1/overrides/{id}", "reference/global-api/"),
+    ("POST /api/v1/users/{name}/password-link", "reference/global-api/"),
+    ("/api/v1/oncall", "reference/global-api/"),
+    ("/webhooks/grafana", "reference/edge-api/"),
+])
+def test_search_finds_an_endpoint_by_its_path(chromium, query, reference):
+    assert search(chromium, query)[0] == reference
+
+
+@pytest.mark.parametrize("query", ["holiday.", "(holiday)", "`holiday`", "'holiday'", '"swap a shift"'])
+def test_search_ignores_the_punctuation_around_a_word(chromium, query):
+    assert search(chromium, query)[0] == SEARCHES["holiday"]
+
+
+def test_search_finds_the_path_of_a_file(chromium):
+    assert "operate/history/" in search(chromium, "/etc/tocsin/postgres.dsn")[:3]
+
+
 def test_search_results_do_not_show_the_keywords(chromium):
     search(chromium, "disaster recovery")
     shown = chromium.run("return [...document.querySelectorAll('.md-search-result .md-tag')].map(tag => tag.offsetParent !== null)")
