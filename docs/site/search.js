@@ -4,18 +4,18 @@
 const sendToWorker = Worker.prototype.postMessage;
 
 /** @param {string} query */
-function withoutPunctuation(query) {
-  return query
-    .split(/[\s?!,:]+/)
-    .map((word) => word.replace(/^\W+|\W+$/g, ""))
-    .join(" ")
-    .trim();
+function toLunrQuery(query) {
+  const words = query.split(/[\s?!,:]+/).map((word) => word.replace(/^\W+|\W+$/g, ""));
+
+  // Material 9 searches for every word as a prefix, so "a" would find "authentication". An edit distance of 0 turns that off. The last
+  // word remains a prefix, because the reader may still be typing it.
+  return words.filter(Boolean).join("~0 ");
 }
 
 Object.assign(Worker.prototype, {
   /** @this {Worker} @param {{data?: unknown}} message */
   postMessage(message) {
     const { data } = message;
-    sendToWorker.call(this, typeof data === "string" ? { ...message, data: withoutPunctuation(data) } : message);
+    sendToWorker.call(this, typeof data === "string" ? { ...message, data: toLunrQuery(data) } : message);
   },
 });

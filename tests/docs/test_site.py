@@ -175,6 +175,11 @@ def test_search_answers_a_question_in_the_first_three_results(chromium):
     assert {question: guides for question, guides in found.items() if QUESTIONS[question] not in guides} == {}
 
 
+def test_search_completes_only_the_last_word(chromium):
+    assert search(chromium, "holid")[0] == SEARCHES["holiday"]
+    assert search(chromium, "a holiday") == search(chromium, "holiday")
+
+
 def test_search_finds_a_flag_with_its_dashes(chromium):
     assert search(chromium, "--web.external-url") == search(chromium, "web.external-url")
 
