@@ -11,6 +11,7 @@ concepts/tiers.md: architecture, overview, components, design, difference, node,
 concepts/incidents.md:
   difference, lifecycle, triggered, reopen, deduplicate, dedup, correlation, alert, incident, state, grouping, acknowledged, resolved,
   auto-resolve
+concepts/incidents.md#the-states-of-an-incident: reopens, reopened, keeps, coming, comes, back, returns, resolved
 concepts/teams.md: owning, routing, labels, hierarchy, parent, root, unowned, unmatched, team, owns, route, routed, responsible, belongs
 concepts/escalation.md: nobody answers, unanswered, missed, retry, resolved, paging, works, follow-up
 concepts/failover.md:
@@ -89,7 +90,7 @@ team-leads/escalation-policies.md:
 team-leads/noise.md: noisy, fatigue, fewer, spam, flapping, alerts, less, false positives, unimportant, page
 team-leads/noise.md#group-alerts-into-incidents:
   deduplicate, dedup, duplicate, merge, combine, aggregate, similar, grouping, deduplication, label, cluster, service, key, single,
-  incident, same, separate, split, per host, each instance
+  incident, same, separate, split, per host, each instance, unrelated, lumped, together
 team-leads/noise.md#keep-minor-alerts-from-waking-people-at-night:
   low urgency, priority, severity, business, working, office, support, quiet hours, daytime, morning, overnight, weekend, defer, don't wake,
   woken, warnings, non-urgent, non-critical, urgent, outside, page

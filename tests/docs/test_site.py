@@ -53,6 +53,8 @@ QUESTIONS = {
     "who is on call right now?": "on-call/shifts/",
     "can someone take my shift tomorrow": "on-call/shifts/",
     "alert fired but no notification": "on-call/explain/",
+    "resolved incident keeps coming back": "concepts/incidents/",
+    "unrelated alerts lumped together, how to split them": "team-leads/noise/",
     "merge related incidents": "on-call/outages/",
     "how do I set up a rotation": "team-leads/schedules/",
     "page the backup when nobody acks": "team-leads/escalation-policies/",
