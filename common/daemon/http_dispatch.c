@@ -511,13 +511,25 @@ static bool is_public(const struct daemon *d, const struct http_request *req, st
     return e != NULL && e->permission == PERMISSION_PUBLIC;
 }
 
+/* Tabs load scripts in the background, also after a logout. Status 401 would make the browser ask
+ * for a password, and each request would hold a connection until the user answers. */
+static bool is_web_file_after_logout(const struct daemon *d, const struct http_request *req,
+                                     struct str path)
+{
+    return str_starts(path, STR("/web/")) && web_config_logins(d->web)->users_n > 0 &&
+           login_is_logout_user(req) && !has_login(d, req);
+}
+
 static void guard_authenticate(const struct http_request *req, void *arg)
 {
     struct daemon *d = arg;
     const struct http_guard *inner = web_config_guard(d->web);
+    struct str path = strip_route_prefix(d, req->path);
 
-    if (is_public(d, req, strip_route_prefix(d, req->path)))
+    if (is_public(d, req, path))
         http_admit(d->http, req->id, STR_EMPTY);
+    else if (is_web_file_after_logout(d, req, path))
+        http_reply_text(d->http, req->id, 403, STR("You have logged out.\n"));
     else
         inner->authenticate(req, inner->arg);
 }

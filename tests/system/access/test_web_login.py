@@ -1,7 +1,9 @@
 """Who is logged in stands on the page, and can log out: with a password, with a certificate, at a proxy that has lost the session."""
 from __future__ import annotations
 
+import base64
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 import browser
@@ -12,41 +14,71 @@ from cluster import HOST, free_port_base
 from edge import GOOD, Edge
 
 SECRET = "$2b$04$HBGfGmVgz4o7cZt61MSLVOtoxPy/dndhWel9yVOWFL/dNQ3MYxaxG"  # "secret"
+LOGGED_OUT = {"Authorization": "Basic " + base64.b64encode(b"logged-out:logged-out").decode()}
 
 
 def who(phone: browser.Browser) -> str:
     return phone.run("return document.querySelector('#who span')?.textContent || ''")
 
 
-@pytest.mark.skipif(browser.missing != "", reason=browser.missing)
-def test_a_password_is_forgotten(tmp_path: Path) -> None:
+@pytest.fixture(name="edge")
+def start_edge(tmp_path: Path) -> Iterator[Edge]:
+    """The edge has passwords but no `access` section, so the browser's own prompt asks for them."""
     (tmp_path / "am.yml").write_text(GOOD)
     (tmp_path / "web.yml").write_text(f"basic_auth_users: {{ann: '{SECRET}', bob: '{SECRET}'}}\n")
     edge = Edge(tmp_path, f"--web.config.file={tmp_path}/web.yml")
-    edge.port = int(edge.wait_log("msg=ready").split("address=127.0.0.1:")[1].split()[0])
-    phone = browser.Browser(str(tmp_path))
     try:
-        phone.open(f"http://ann:secret@{HOST}:{edge.port}/")
-        phone.until("Log out")
-        assert who(phone) == "ann"
-        first = phone.ask("GET", "/window")
-        second = phone.ask("POST", "/window/new", {"type": "tab"})["handle"]
-        phone.ask("POST", "/window", {"handle": second})
-        phone.open(f"http://{HOST}:{edge.port}/#/status")
-        phone.until("Log out")
-        phone.click("#logout")
-        phone.until("You have logged out.")
-        phone.ask("POST", "/window", {"handle": first})
-        phone.until("You have logged out.")
-        assert who(phone) == "" and "No alerts" not in phone.text()
-        phone.open(f"http://bob:secret@{HOST}:{edge.port}/")
-        phone.until("Log out")
-        assert who(phone) == "bob"
-        phone.run("location.hash = '#/silences/new'")
-        phone.until("Matchers (an alert")
-        assert phone.run("return document.getElementById('author').value") == "bob"
+        yield edge.ready()
     finally:
-        phone.close()
+        edge.end()
+
+
+@pytest.fixture(name="phone")
+def start_phone(tmp_path: Path) -> Iterator[browser.Browser]:
+    if browser.missing:
+        pytest.skip(browser.missing)
+    phone = browser.Browser(str(tmp_path))
+    yield phone
+    phone.close()
+
+
+def test_a_password_is_forgotten(edge: Edge, phone: browser.Browser) -> None:
+    phone.open(f"http://ann:secret@{HOST}:{edge.port}/")
+    phone.until("Log out")
+    assert who(phone) == "ann"
+    first = phone.ask("GET", "/window")
+    second = phone.ask("POST", "/window/new", {"type": "tab"})["handle"]
+    phone.ask("POST", "/window", {"handle": second})
+    phone.open(f"http://{HOST}:{edge.port}/#/status")
+    phone.until("Log out")
+    phone.click("#logout")
+    phone.until("You have logged out.")
+    phone.ask("POST", "/window", {"handle": first})
+    phone.until("You have logged out.")
+    assert who(phone) == "" and "No alerts" not in phone.text()
+    phone.open(f"http://bob:secret@{HOST}:{edge.port}/")
+    phone.until("Log out")
+    assert who(phone) == "bob"
+    phone.run("location.hash = '#/silences/new'")
+    phone.until("Matchers (an alert")
+    assert phone.run("return document.getElementById('author').value") == "bob"
+
+
+def test_scripts_open_no_prompt_after_a_logout(edge: Edge) -> None:
+    """Tabs load scripts in the background. A request that waits for a password holds one of the browser's six connections."""
+    assert edge.send("GET", "/web/teams.js", headers=LOGGED_OUT).status == 403
+    for path, headers in (("/web/teams.js", {}), ("/", LOGGED_OUT), ("/api/v2/alerts", LOGGED_OUT)):
+        answer = edge.send("GET", path, headers=headers)
+        assert (answer.status, answer.headers["WWW-Authenticate"]) == (401, "Basic"), path
+
+
+def test_scripts_load_after_the_passwords_are_removed(tmp_path: Path) -> None:
+    """A browser keeps sending the credentials from its logout until a node rejects them."""
+    (tmp_path / "am.yml").write_text(GOOD)
+    edge = Edge(tmp_path)
+    try:
+        assert edge.ready().send("GET", "/web/teams.js", headers=LOGGED_OUT).status == 200
+    finally:
         edge.end()
 
 
