@@ -6,7 +6,7 @@ import { parseFragment } from "./frame/links.js";
 import * as login from "./frame/login.js";
 import { isLoginAddress, loginMethods, loginView, requestedAddress } from "./frame/login_view.js";
 import { resetNode, showClockSkew, showNode, showStale } from "./frame/notices.js";
-import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, usesPasswordPrompt } from "./lib/page.js";
+import { PROXY_LOGIN, ApiError, abortPending, callApi, element, linkKey, resumeRequests, stopRequests, usesPasswordPrompt } from "./lib/page.js";
 import { home } from "./frame/link_prefix.js";
 import { isPasswordAddress, takePasswordLink } from "./frame/password_link.js";
 import { isCurrent, view as displayed } from "./frame/places.js";
@@ -121,6 +121,7 @@ function onLogout() {
   }
   logouts++;
   loginRequired = true;
+  if (!canUseLoginView()) stopRequests(); // The requests of a running refresh would open the browser's password prompt.
   leaveView();
   showLoadError(e, e.message);
 }
@@ -243,6 +244,7 @@ function markIfStale() {
 }
 
 async function load() {
+  resumeRequests();
   takePasswordLink();
   if (isPasswordAddress()) { // The link may log in as another user.
     sessionLoaded = false;
@@ -279,6 +281,20 @@ async function load() {
   if (!sessionLoaded && !loginRequired && !isLinkView()) loadSession();
 }
 
+/** Checks that the node is reachable, without loading the view. */
+async function checkNode() {
+  try {
+    await presence.check();
+  } catch (e) {
+    if (!loginRequired) await showLoadError(e);
+    return;
+  }
+  // A logout or an error may replace the view during the check, and onResponse would remove its text.
+  if (loginRequired) return;
+  if (isCurrent()) onResponse();
+  updateNode();
+}
+
 /** Refreshes the current view. For views that do not refresh, it only checks that the node is reachable. */
 async function refresh() {
   // While a form changes the password, the user briefly has no session.
@@ -286,8 +302,7 @@ async function refresh() {
     markIfStale();
     const failed = !isCurrent() && !main.classList.contains("navigating");
     if (failed || findRoute(parseFragment(location.hash)).refreshes !== false) await load();
-    // An error may replace the view during the check, and onResponse would remove its text.
-    else await presence.check().then(() => isCurrent() && onResponse()).then(updateNode, showLoadError);
+    else await checkNode();
   }
   scheduleRefresh();
 }

@@ -114,10 +114,19 @@ export function usesPasswordPrompt() {
   return challenged;
 }
 
+/** Aborts all requests that have no timeout, including new ones, until resumeRequests is called. */
+export function stopRequests() {
+  waiting.abort();
+}
+
+export function resumeRequests() {
+  if (waiting.signal.aborted) waiting = new AbortController();
+}
+
 /** Aborts all pending requests that have no timeout. Called when the node is unreachable. */
 export function abortPending() {
-  waiting.abort();
-  waiting = new AbortController();
+  stopRequests();
+  resumeRequests();
 }
 
 /**

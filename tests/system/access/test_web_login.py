@@ -9,12 +9,27 @@ from pathlib import Path
 import browser
 import nginx
 import pytest
-from cluster import HOST, free_port_base
+from cluster import HOST, free_port_base, wait_for
 
 from edge import GOOD, Edge
 
 SECRET = "$2b$04$HBGfGmVgz4o7cZt61MSLVOtoxPy/dndhWel9yVOWFL/dNQ3MYxaxG"  # "secret"
 LOGGED_OUT = {"Authorization": "Basic " + base64.b64encode(b"logged-out:logged-out").decode()}
+# Delays the next request for a path until `release` is called, and keeps the unanswered requests in `pending`. The body is read in
+# advance, so that the interface has handled a response by the time a test sees that the request has ended.
+DELAY_REQUEST = """const [path] = arguments, send = window.fetch;
+  window.pending = new Set();
+  window.fetch = async (url, options) => {
+    if (`${url}`.endsWith(path) && !window.release) await new Promise(resolve => { window.release = resolve; });
+    const request = { url: `${url}` };
+    pending.add(request);
+    try {
+      const response = await send(url, options), text = await response.text();
+      return Object.assign(response, { text: async () => text });
+    } finally {
+      pending.delete(request);
+    }
+  };"""
 
 
 def who(phone: browser.Browser) -> str:
@@ -62,6 +77,24 @@ def test_a_password_is_forgotten(edge: Edge, phone: browser.Browser) -> None:
     phone.run("location.hash = '#/silences/new'")
     phone.until("Matchers (an alert")
     assert phone.run("return document.getElementById('author').value") == "bob"
+
+
+@pytest.mark.parametrize(("view", "path"), [("status", "api/v2/status"), ("silences/new", "logout?check")])
+def test_a_logout_ends_a_running_refresh(edge: Edge, phone: browser.Browser, view: str, path: str) -> None:
+    """A view that refreshes must not open the password prompt, and a form must not remove the login button."""
+    phone.open(f"http://ann:secret@{HOST}:{edge.port}/#/{view}")
+    phone.until("Log out")
+    phone.run(DELAY_REQUEST, path)
+    wait_for("a refresh", 60, lambda: phone.run("dispatchEvent(new Event('online')); return !!window.release"))
+    phone.click("#logout")
+    phone.until("You have logged out.")
+    phone.run("release()")
+    wait_for("the end of all requests", 60, lambda: phone.run("return pending.size === 0"))
+    assert "You have logged out." in phone.text()
+    phone.log_in("bob", "secret")
+    phone.click("#login")
+    phone.until("Log out")
+    assert who(phone) == "bob"
 
 
 def test_scripts_open_no_prompt_after_a_logout(edge: Edge) -> None:
