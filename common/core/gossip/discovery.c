@@ -16,6 +16,7 @@ struct failed {
     uint64_t name;   /* Hash of the name of the peer last seen at this address, or 0 if unknown. */
     bool joining;    /* True while a join is in progress. */
     bool configured; /* True if the join in progress is for a configured peer. */
+    bool present;    /* True if a live peer has this address, and is joined only for its state. */
 };
 
 struct discovery {
@@ -188,15 +189,17 @@ void discovery_resolved(struct discovery *p, struct now now, struct gossip *g,
     p->retry_join = false;
     p->join_failed |= now.mono_ms - p->began_ms >= p->options.refresh_interval_ms;
     for (size_t i = 0; i < n && i < DISCOVERY_FAILED_MAX; i++) {
+        bool present = is_member_address(g, &v[i], peers, peers_n);
         struct failed *f;
 
         p->found |= !is_self_address(g, &v[i]);
         /* Until a join has succeeded, join known peers too. A peer that contacted this node first
          * may not have sent its state yet. */
-        if (p->exchanged ? is_member_address(g, &v[i], peers, peers_n) : is_self_address(g, &v[i]))
+        if (p->exchanged ? present : is_self_address(g, &v[i]))
             continue;
         f = failed_put(p, now, &v[i]);
         f->since_ms = now.mono_ms; /* Never give up on an address while it is configured. */
+        f->present = present;
         if (f->joining)
             continue;
         f->configured = true;
@@ -265,6 +268,7 @@ static void on_peer_gone(struct discovery *p, struct now now, const struct gossi
 
     f->since_ms = now.mono_ms;
     f->name = name_hash(e->peer.name);
+    f->present = false;
 }
 
 void discovery_event(struct discovery *p, struct now now, const struct gossip_event *e)
@@ -377,6 +381,7 @@ struct discovery_stats discovery_stats(const struct discovery *p)
 {
     struct discovery_stats s = p->stats;
 
-    s.failed = p->failed.n;
+    for (size_t i = 0; i < p->failed.n; i++)
+        s.failed += !p->failed.v[i].present;
     return s;
 }

@@ -64,7 +64,7 @@ bool discovery_ready(const struct discovery *p);
 bool discovery_found_no_peers(const struct discovery *p);
 
 struct discovery_stats {
-    size_t failed;                  /* Number of addresses being retried. */
+    size_t failed;                  /* Number of unreachable addresses being retried. */
     uint64_t joined, left, updated; /* Counts of peer events. */
     uint64_t reconnections, reconnections_failed;
     uint64_t refreshes, refreshes_failed; /* Successful and failed joins of configured peers. */

@@ -66,6 +66,27 @@ static void test_configured_peers_are_joined_until_they_are_peers(void **state)
     done(s);
 }
 
+static void test_live_peer_does_not_count_as_failed_during_a_join(void **state)
+{
+    struct solo *s = solo();
+    struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
+    struct gossip_address configured = address_of(2);
+
+    (void)state;
+    solo_receive_alive(s, 2, 1); /* The peer has contacted this node first. */
+    forward_events(p, s);
+    discovery_resolved(p, s->now, s->g, &configured, 1, &s->out);
+    assert_int_equal(count_joins(s), 1);
+    assert_int_equal(discovery_stats(p).failed, 0);
+    fail_all_joins(p, s);
+    assert_int_equal(discovery_stats(p).failed, 0);
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n3");
+    forward_events(p, s);
+    assert_int_equal(discovery_stats(p).failed, 1);
+    discovery_free(p);
+    done(s);
+}
+
 static void test_lost_peer_is_retried_until_it_returns_or_times_out(void **state)
 {
     struct solo *s = solo();
@@ -448,6 +469,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_configured_peers_are_joined_until_they_are_peers),
+        cmocka_unit_test(test_live_peer_does_not_count_as_failed_during_a_join),
         cmocka_unit_test(test_lost_peer_is_retried_until_it_returns_or_times_out),
         cmocka_unit_test(test_new_peer_at_the_same_address_stops_reconnection),
         cmocka_unit_test(test_old_address_of_a_moved_peer_is_not_retried),
