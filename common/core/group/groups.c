@@ -545,6 +545,11 @@ struct str group_key(const struct group *g)
     return g->key;
 }
 
+bool group_is_resumed(const struct group *g)
+{
+    return g->flushing ? g->flush.resumed : g->resumed;
+}
+
 struct flush *group_flush(struct group *g)
 {
     return g->flushing ? &g->flush : NULL;

@@ -181,6 +181,8 @@ void groups_prefetch_of(const struct alert *a);
 struct labels group_labels(const struct group *g);
 struct str group_key(const struct group *g);
 struct flush *group_flush(struct group *g); /* Returns the group's active flush, or NULL. */
+/* Returns flush.resumed for the group's active flush, or else for its next flush. */
+bool group_is_resumed(const struct group *g);
 
 /* ---- iteration in API order (by label set, then receiver, then age) ---- */
 

@@ -513,6 +513,47 @@ void notifier_alert_resolved(struct notifier *n, const struct alert *a, void *co
     }
 }
 
+static bool is_sending_resolved(const struct notification *t, uint64_t alert_hash)
+{
+    return t->attempt.send_id != 0 && t->to->send_resolved &&
+           content_has_resolved(t->content, alert_hash);
+}
+
+static void doubt_group(struct notifier *n, const struct group *group, uint64_t alert_hash)
+{
+    const struct receiver *r = group_route(group)->receiver;
+
+    for (size_t i = 0; i < r->n; i++) {
+        struct buf key CLEARED = BUF_EMPTY;
+
+        if (!r->v[i].send_resolved)
+            continue;
+        nflog_add_key(&key, group_key(group), r->name, r->v[i].integration->name, r->v[i].index);
+        nflog_mark_uncertain(n->log, buf_str(&key), &alert_hash, 1);
+    }
+}
+
+void notifier_doubt_resolved(struct notifier *n, const struct alert *a, bool after_crash,
+                             struct out *out)
+{
+    uint64_t hash;
+
+    if (HASH_COUNT(n->attempts.by_send) == 0 && !after_crash)
+        return;
+    hash = alert_xxh64(a, out_arena(out));
+    for (const struct group_alert *m = a->groups; m != NULL; m = m->next) {
+        const struct flush *f = group_flush(m->group);
+        const struct job *j = f != NULL ? f->job : NULL;
+
+        for (size_t i = 0; j != NULL && i < j->n; i++) {
+            if (is_sending_resolved(&j->v[i], hash))
+                nflog_mark_uncertain(n->log, j->v[i].log_key, &hash, 1);
+        }
+        if (after_crash && group_is_resumed(m->group))
+            doubt_group(n, m->group, hash);
+    }
+}
+
 /* ---- reloads, cancellation and cleanup ---- */
 
 void notifier_set_files(struct notifier *n, const struct secret_files *files)

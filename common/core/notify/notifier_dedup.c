@@ -117,7 +117,7 @@ static bool contains(const uint64_t *sorted, size_t n, uint64_t alert_hash)
     return n > 0 && bsearch(&alert_hash, sorted, n, sizeof(alert_hash), compare_hash) != NULL;
 }
 
-static bool content_has_resolved(const struct content *c, uint64_t alert_hash)
+bool content_has_resolved(const struct content *c, uint64_t alert_hash)
 {
     return contains(c->resolved_hashes, c->resolved_n, alert_hash);
 }

@@ -33,6 +33,7 @@ void content_read(const struct flush *f, struct arena *a, struct content *c);
 /* Adds `row` to the ledger with the fingerprints of the alerts in `c`, which may be NULL. */
 void content_add_ledger_row(const struct content *c, const struct ledger_row *row, struct out *out);
 bool content_fires(const struct content *c, uint64_t alert_hash);
+bool content_has_resolved(const struct content *c, uint64_t alert_hash);
 
 /* Returns the reason to notify the integration, or NOTIFY_NONE, based on the log and the current
  * state of the alerts. Sets t->content to the alerts to send. *ret_entry receives the log entry,

@@ -192,6 +192,74 @@ static void resolve_follows_an_in_flight_notification_after_a_restart(void **sta
     edge_teardown(&d);
 }
 
+/* Notifies an alert, and then resolves it. Its group's next flush is due in 5 minutes. */
+static void notify_and_resolve(struct driver *d)
+{
+    edge_setup(d, CONFIG, NULL);
+    edge_post(d, ALERT("Down", "a", FAR));
+    driver_advance(d, 30 * MS_PER_S);
+    accept_one(d);
+    edge_post(d, ENDED("Down", "a"));
+}
+
+static void expect_firing_once(struct driver *d)
+{
+    driver_advance(d, MS_PER_S);
+    assert_int_equal(driver_open_sends(d), 1);
+    assert_contains(driver_open_send(d, 0)->body.p, "\"status\":\"firing\"");
+    accept_one(d);
+    driver_advance(d, MS_PER_H);
+    assert_int_equal(driver_open_sends(d), 0);
+}
+
+/* The receiver got the resolved notification, but the stored log lists the alert as firing. */
+static void alert_that_returns_before_a_crash_is_notified(void **state)
+{
+    struct driver d;
+
+    (void)state;
+    notify_and_resolve(&d);
+    driver_advance(&d, 5 * MS_PER_MIN);
+    assert_contains(driver_open_send(&d, 0)->body.p, "all alerts resolved");
+    edge_post(&d, ALERT("Down", "a", FAR));
+    d.crashed = true;
+    edge_restart(&d, CONFIG, NULL);
+    expect_firing_once(&d);
+    edge_teardown(&d);
+}
+
+/* The alert returns before the edge can repeat the interrupted flush. */
+static void alert_that_returns_after_a_crash_is_notified(void **state)
+{
+    struct driver d;
+
+    (void)state;
+    notify_and_resolve(&d);
+    driver_advance(&d, 5 * MS_PER_MIN);
+    assert_contains(driver_open_send(&d, 0)->body.p, "all alerts resolved");
+    d.crashed = true;
+    edge_setup_options.start_delay_ms = 500;
+    edge_restart(&d, CONFIG, NULL);
+    edge_setup_options.start_delay_ms = 0;
+    edge_post(&d, ALERT("Down", "a", FAR));
+    expect_firing_once(&d);
+    edge_teardown(&d);
+}
+
+static void crash_before_the_flush_does_not_repeat_a_returning_alert(void **state)
+{
+    struct driver d;
+
+    (void)state;
+    notify_and_resolve(&d);
+    d.crashed = true;
+    edge_restart(&d, CONFIG, NULL);
+    edge_post(&d, ALERT("Down", "a", FAR));
+    driver_advance(&d, 10 * MS_PER_MIN);
+    assert_int_equal(driver_open_sends(&d), 0);
+    edge_teardown(&d);
+}
+
 static void restored_alert_expires_at_its_original_end(void **state)
 {
     struct driver d;
@@ -450,6 +518,9 @@ int main(void)
         cmocka_unit_test(interrupted_flush_is_repeated_after_a_restart),
         cmocka_unit_test(pending_resolved_notification_survives_a_restart),
         cmocka_unit_test(resolve_follows_an_in_flight_notification_after_a_restart),
+        cmocka_unit_test(alert_that_returns_before_a_crash_is_notified),
+        cmocka_unit_test(alert_that_returns_after_a_crash_is_notified),
+        cmocka_unit_test(crash_before_the_flush_does_not_repeat_a_returning_alert),
         cmocka_unit_test(restored_alert_expires_at_its_original_end),
         cmocka_unit_test(alert_that_expired_during_downtime_can_be_extended),
         cmocka_unit_test(sent_resolve_is_not_repeated),
