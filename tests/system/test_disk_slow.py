@@ -3,6 +3,7 @@ once the disk moves again. libcrashvfs.so holds the syncs up while a file exists
 import json
 import os
 import random
+import re
 import signal
 import time
 
@@ -48,9 +49,12 @@ def test_a_burst_on_a_disk_that_hangs(tmp_path):
         wait_metric(edge, "tocsin_store_unconfirmed_bytes", 0)
         assert "database writes are falling behind" in edge.wait_log("database writes have caught up")
         assert edge.metric("tocsin_store_refused_total") == 0
+        # If the posts take long enough, the edge raises an alarm about the disk, which it also stores as an alert.
+        alarms = set(re.findall(r'msg="alarm firing" alertname=(\w+)', edge.log))
+        assert alarms <= {"TocsinStoreFailing"}
         edge.end(signal.SIGKILL)
         edge = Edge(tmp_path, env=env).ready()
-        assert edge.metric("tocsin_alerts_stored") == POSTS * EACH
+        assert edge.metric("tocsin_alerts_stored") == POSTS * EACH + len(alarms)
         assert edge.end() == 0
     finally:
         stall.unlink(missing_ok=True)
