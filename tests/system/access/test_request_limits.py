@@ -53,8 +53,7 @@ def send(connection, method, path, size, chunked):
         connection.putheader("Content-Type", "application/json")
         connection.putheader(*(("Transfer-Encoding", "chunked") if chunked else ("Content-Length", size)))
         connection.endheaders()
-        is_tls = isinstance(connection.sock, ssl.SSLSocket)  # Session tickets make the socket readable.
-        while size > 0 and (is_tls or not select.select([connection.sock], [], [], 0)[0]):
+        while size > 0 and not select.select([connection.sock], [], [], 0)[0]:
             part = b" " * min(size, MIB)
             connection.send(b"%x\r\n%s\r\n" % (len(part), part) if chunked else part)
             size -= len(part)
