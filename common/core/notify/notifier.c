@@ -519,11 +519,10 @@ static bool is_sending_resolved(const struct notification *t, uint64_t alert_has
            content_has_resolved(t->content, alert_hash);
 }
 
-static void doubt_group(struct notifier *n, const struct group *group, uint64_t alert_hash)
+static void doubt_receiver(struct notifier *n, const struct group *group, const struct receiver *r,
+                           uint64_t alert_hash)
 {
-    const struct receiver *r = group_route(group)->receiver;
-
-    for (size_t i = 0; i < r->n; i++) {
+    for (size_t i = 0; r != NULL && i < r->n; i++) {
         struct buf key CLEARED = BUF_EMPTY;
 
         if (!r->v[i].send_resolved)
@@ -533,8 +532,8 @@ static void doubt_group(struct notifier *n, const struct group *group, uint64_t 
     }
 }
 
-void notifier_doubt_resolved(struct notifier *n, const struct alert *a, bool after_crash,
-                             struct out *out)
+void notifier_doubt_resolved(struct notifier *n, const struct alert *a, void *config,
+                             bool after_crash, struct out *out)
 {
     uint64_t hash;
 
@@ -549,8 +548,13 @@ void notifier_doubt_resolved(struct notifier *n, const struct alert *a, bool aft
             if (is_sending_resolved(&j->v[i], hash))
                 nflog_mark_uncertain(n->log, j->v[i].log_key, &hash, 1);
         }
-        if (after_crash && group_is_resumed(m->group))
-            doubt_group(n, m->group, hash);
+        if (after_crash && group_is_resumed(m->group)) {
+            const struct receiver *r = group_route(m->group)->receiver;
+
+            doubt_receiver(n, m->group, r, hash);
+            if (n->options.config_fallback != NULL)
+                doubt_receiver(n, m->group, n->options.config_fallback(config, r).to, hash);
+        }
     }
 }
 

@@ -107,8 +107,8 @@ void notifier_alert_resolved(struct notifier *n, const struct alert *a, void *co
 /* Call this when a resolved alert fires again, in the step that persists the change. If a receiver
  * may have got a resolved notification that the log does not record, the alert is notified again.
  * That notification is either in flight, or was due before the crash that preceded this run. */
-void notifier_doubt_resolved(struct notifier *n, const struct alert *a, bool after_crash,
-                             struct out *out);
+void notifier_doubt_resolved(struct notifier *n, const struct alert *a, void *config,
+                             bool after_crash, struct out *out);
 /* Call this when a resolved alert fires again, before its groups are updated. Adds a ledger row for
  * each integration that was never notified of the previous firing. */
 void notifier_alert_refired(const struct alert *a, struct out *out);

@@ -289,7 +289,8 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     if (change == ALERT_RESOLVED || change == ALERT_TIMED_OUT) {
         notifier_alert_resolved(edge_notifier(e), a, edge_config(e), out);
     } else if (change == ALERT_REFIRED) {
-        notifier_doubt_resolved(edge_notifier(e), a, !edge_start_info(e)->clean, out);
+        notifier_doubt_resolved(edge_notifier(e), a, edge_config(e), !edge_start_info(e)->clean,
+                                out);
         notifier_alert_refired(a, out);
     }
     /* Update inhibition first, because the alerts that this one inhibits may be flushed in this

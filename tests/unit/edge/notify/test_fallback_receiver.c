@@ -73,6 +73,38 @@ static void permanent_failure_notifies_the_fallback_immediately(void **state)
     edge_teardown(&d);
 }
 
+static void reject_both(struct driver *d)
+{
+    respond(d, "http://chat/1", 404);
+    respond(d, "http://chat/2", 404);
+}
+
+/* The fallback has the resolved notification, but the edge crashes before it can record that. */
+static void alert_that_returns_after_a_crash_reaches_the_fallback(void **state)
+{
+    struct driver d;
+
+    (void)state;
+    start_and_post(&d, FIRING_LONG("Down"));
+    reject_both(&d);
+    respond(&d, "http://mail", 200);
+    driver_advance(&d, MS_PER_MIN);
+    edge_post(&d, ENDED("Down"));
+    driver_advance(&d, 9 * MS_PER_MIN);
+    assert_int_equal(driver_open_sends(&d), 1);
+    assert_contains(driver_open_send(&d, 0)->body.p, "all alerts resolved");
+    d.crashed = true;
+    edge_setup_options.start_delay_ms = 500;
+    edge_restart(&d, AM, FEDERATION);
+    edge_setup_options.start_delay_ms = 0;
+    edge_post(&d, FIRING_LONG("Down"));
+    driver_advance(&d, MS_PER_S);
+    reject_both(&d);
+    assert_int_equal(driver_open_sends(&d), 1);
+    assert_contains(driver_open_send(&d, 0)->body.p, "\"mail\",\"status\":\"firing\"");
+    edge_teardown(&d);
+}
+
 static void two_failing_integrations_notify_the_fallback_once(void **state)
 {
     struct driver d;
@@ -303,6 +335,7 @@ int main(void)
         cmocka_unit_test(old_outage_is_forgotten),
         cmocka_unit_test(fallback_also_gets_the_resolved_notification),
         cmocka_unit_test(fallback_gets_the_resolved_notification_however_late),
+        cmocka_unit_test(alert_that_returns_after_a_crash_reaches_the_fallback),
         cmocka_unit_test(no_fallback_is_notified_unless_configured),
     };
 
