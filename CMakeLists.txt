@@ -2,8 +2,10 @@ cmake_minimum_required(VERSION 3.25...4.4)
 project(tocsin VERSION 0.8.0 LANGUAGES C CXX)
 
 set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # No source uses modules, and clang would need an additional program for the scan.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(TOCSIN_WERROR "Warnings are errors" ON)
@@ -66,7 +68,7 @@ if(TOCSIN_FUZZ)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_compile_options(tocsin_flags INTERFACE -g -fPIE -fstack-protector-strong -fstack-clash-protection
-        -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+        -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
     target_link_options(tocsin_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()
 
@@ -99,17 +101,6 @@ function(tocsin_library name)
     target_link_libraries(${name} PUBLIC tocsin_flags)
 endfunction()
 
-# Declares that a source file embeds the given files with .incbin.
-function(tocsin_embed source)
-    # Link-time optimization cannot see the symbols that top-level assembly defines, and separates them from the code that uses them.
-    set(options -fno-lto)
-    if(CMAKE_C_COMPILER_LAUNCHER AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
-        # ccache's depend mode cannot see the embedded files. ccache never caches a command with this option.
-        list(APPEND options -save-temps=obj)
-    endif()
-    set_source_files_properties(${source} PROPERTIES OBJECT_DEPENDS "${ARGN}" COMPILE_OPTIONS "${options}")
-endfunction()
-
 # The libraries form layers, and each links only against lower layers: base <- core <- io <- daemon <- executables.
 tocsin_library(base common/base)
 target_link_libraries(base PUBLIC PkgConfig::JSONC PkgConfig::YAML PkgConfig::RE2 OpenSSL::Crypto)
@@ -118,9 +109,8 @@ target_link_libraries(core PUBLIC base ${UNISTRING})
 # Every file is served as /web/NAME, whichever directory it is in. Its URL then stays the same across releases, which matters behind a
 # load balancer during an upgrade.
 file(GLOB_RECURSE web CONFIGURE_DEPENDS common/web/*)
-list(TRANSFORM web REPLACE "^.*/([^/.]+)\\.([a-z]+)$" "WEB_FILE(\\1, \\2)\n" OUTPUT_VARIABLE web_files)
-list(JOIN web_files "" web_files)
-file(CONFIGURE OUTPUT web_files.inc CONTENT "${web_files}")
+set(web_arrays "")
+set(web_rows "")
 set(flatten_imports ${CMAKE_SOURCE_DIR}/common/core/web/flatten_imports.sed)
 set(strip_comments ${CMAKE_SOURCE_DIR}/common/core/web/strip_comments.sed)
 foreach(source IN LISTS web)
@@ -133,21 +123,18 @@ foreach(source IN LISTS web)
         set(filter sed -f ${flatten_imports} -f ${strip_comments})
     endif()
     list(APPEND served ${CMAKE_BINARY_DIR}/web/${name})
+    string(REPLACE "." "_" array web_${name})
+    string(REPLACE "." ", " stem_and_extension ${name})
+    string(APPEND web_arrays "static const unsigned char ${array}[] = {\n#embed \"web/${name}\" suffix(,)\n0};\n")
+    string(APPEND web_rows " X(${stem_and_extension})")
     add_custom_command(OUTPUT web/${name} COMMAND ${filter} ${source} > web/${name}
         DEPENDS ${source} ${flatten_imports} ${strip_comments} VERBATIM)
 endforeach()
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/web)
-tocsin_embed(common/core/web/assets.c ${served})
-set_source_files_properties(common/core/web/assets.c PROPERTIES
-    COMPILE_DEFINITIONS "WEB_FOLDER=\"${CMAKE_BINARY_DIR}/web\";WEB_FILES=\"${CMAKE_BINARY_DIR}/web_files.inc\"")
-file(GLOB openapi CONFIGURE_DEPENDS common/openapi/*)
-tocsin_embed(common/core/web/openapi.c ${openapi})
-set_source_files_properties(common/core/web/openapi.c PROPERTIES
-    COMPILE_DEFINITIONS "OPENAPI_DIRECTORY=\"${CMAKE_SOURCE_DIR}/common/openapi\"")
-file(GLOB templates CONFIGURE_DEPENDS common/core/template/defaults/*.tmpl)
-tocsin_embed(common/core/template/defaults/defaults.c ${templates})
-set_source_files_properties(common/core/template/defaults/defaults.c PROPERTIES
-    COMPILE_DEFINITIONS "TEMPLATE_DIRECTORY=\"${CMAKE_SOURCE_DIR}/common/core/template/defaults\"")
+file(CONFIGURE OUTPUT web_files.inc CONTENT "${web_arrays}#define WEB_FILES(X)${web_rows}\n")
+add_custom_target(web_files DEPENDS ${served}) # The linters build only this target.
+add_dependencies(core web_files)
+set_source_files_properties(common/core/web/assets.c PROPERTIES OBJECT_DEPENDS "${served}" INCLUDE_DIRECTORIES ${CMAKE_BINARY_DIR})
 tocsin_library(edge_core edge/core)
 target_link_libraries(edge_core PUBLIC core PkgConfig::LZ4)
 tocsin_library(global_core global/core)
@@ -159,7 +146,6 @@ tocsin_library(daemon common/daemon)
 target_link_libraries(daemon PUBLIC core io)
 tocsin_library(global_io global/io)
 target_link_libraries(global_io PUBLIC global_core io PkgConfig::PQ)
-tocsin_embed(global/io/postgres_schema.c ${CMAKE_SOURCE_DIR}/global/io/postgres_schema.sql)
 
 set(TOCSIN_COMMIT "" CACHE STRING "The commit that --version prints, if the sources are neither a clone nor from git archive")
 add_custom_target(find_commit BYPRODUCTS ${CMAKE_BINARY_DIR}/commit.c
@@ -197,7 +183,6 @@ target_link_libraries(tocsin-edge PRIVATE edge_core daemon)
 tocsin_program(tocsin-global global/*.c)
 target_link_libraries(tocsin-global PRIVATE global_core global_io daemon)
 tocsin_library(cli common/cli)
-tocsin_embed(common/cli/backtest/html/html.c ${CMAKE_SOURCE_DIR}/common/cli/backtest/html/report.tmpl)
 target_link_libraries(cli PUBLIC edge_core global_core global_io daemon)
 tocsin_program(tocsinctl common/cli/main.c)
 target_link_libraries(tocsinctl PRIVATE cli)

@@ -2,13 +2,10 @@
 
 #define VERSION 4 /* Increment whenever a statement in postgres_schema.sql changes. */
 
-/* Embeds the SQL file as a NUL-terminated string. CMakeLists.txt declares that this source file
- * depends on the SQL file. */
-__asm__(".section .rodata\n"
-        "postgres_schema: .incbin \"global/io/postgres_schema.sql\"\n"
-        ".byte 0\n"
-        ".previous\n");
-extern const char postgres_schema[];
+/* ccache notices a change to an embedded file only because this comment mentions __TIME__. */
+static const unsigned char schema_sql[] = {
+#embed "postgres_schema.sql" suffix(, )
+    0};
 
 static int query_version(struct postgres_link *l, uint64_t *ret, struct err *err)
 {
@@ -49,7 +46,7 @@ static int upgrade_schema(struct postgres_link *l, struct err *err)
     if (r == 0)
         r = query_version(l, &version, err);
     if (r == 0 && version < VERSION) { /* Another node may have upgraded it in the meantime. */
-        r = postgres_link_query(l, postgres_schema, NULL, 0, NULL, err);
+        r = postgres_link_query(l, (const char *)schema_sql, NULL, 0, NULL, err);
         if (r == 0)
             r = set_version(l, err);
     }

@@ -12,32 +12,21 @@
 #define TYPE_png "image/png"
 #define TYPE_webmanifest "application/manifest+json"
 
-/* CMakeLists.txt defines WEB_FOLDER, makes this source file depend on the files in it, and lists
- * them in WEB_FILES as WEB_FILE(stem, extension). Each is embedded between two assembler symbols.
- */
-#define WEB_FILE(stem, extension) \
-    __asm__(".section .rodata\n" \
-            "web_" #stem "_" #extension ": .incbin \"" WEB_FOLDER "/" #stem "." #extension "\"\n" \
-            "web_" #stem "_" #extension "_end: .byte 0\n" \
-            ".previous\n"); \
-    extern const char web_##stem##_##extension[], web_##stem##_##extension##_end[];
-#include WEB_FILES
-#undef WEB_FILE
+/* CMakeLists.txt generates this file. It embeds each web file as the NUL-terminated array
+ * web_STEM_EXTENSION, and defines WEB_FILES(X), which calls X(stem, extension) for each. */
+/* ccache notices a change to an embedded file only because this comment mentions __TIME__. */
+#include <web_files.inc>
 
 #define ASSET(path, stem, extension) \
-    { \
-        path, TYPE_##extension, web_##stem##_##extension, web_##stem##_##extension##_end \
-    }
+    {path, TYPE_##extension, (const char *)web_##stem##_##extension, \
+     (const char *)web_##stem##_##extension + sizeof(web_##stem##_##extension) - 1}
 #define WEB_FILE(stem, extension) ASSET("/web/" #stem "." #extension, stem, extension),
 
 static const struct web_asset {
     const char *path, *type, *begin, *end;
-} assets[] = {
-    ASSET("/", index, html),
-    /* Google Calendar only fetches calendars from servers that have a robots.txt. */
-    ASSET("/robots.txt", robots, txt),
-#include WEB_FILES /* NOLINT(readability-duplicate-include): WEB_FILE has been redefined */
-};
+} assets[] = {ASSET("/", index, html),
+              /* Google Calendar only fetches calendars from servers that have a robots.txt. */
+              ASSET("/robots.txt", robots, txt), WEB_FILES(WEB_FILE)};
 
 static const struct web_asset edge_assets[] = {ASSET("/", index, html),
                                                ASSET("/web/tier.js", edge, js)};

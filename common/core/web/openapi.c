@@ -3,18 +3,16 @@
 #include "common/base/json/json.h"
 #include "common/base/yaml/yaml_value.h"
 
-/* CMakeLists.txt defines OPENAPI_DIRECTORY and makes this source file depend on the embedded files.
- */
-#define EMBED(name) \
-    __asm__(".section .rodata\n" \
-            "openapi_" #name "_yml: .incbin \"" OPENAPI_DIRECTORY "/" #name ".yml\"\n" \
-            ".byte 0\n" \
-            ".previous\n"); \
-    extern const char openapi_##name##_yml[]
-
-EMBED(shared);
-EMBED(global);
-EMBED(edge);
+/* ccache notices a change to an embedded file only because this comment mentions __TIME__. */
+static const unsigned char shared_yml[] = {
+#embed "../../openapi/shared.yml" suffix(, )
+    0};
+static const unsigned char global_yml[] = {
+#embed "../../openapi/global.yml" suffix(, )
+    0};
+static const unsigned char edge_yml[] = {
+#embed "../../openapi/edge.yml" suffix(, )
+    0};
 
 /* The key that only holds YAML anchors, and is not part of the document. */
 #define ANCHORS_KEY "x-anchors"
@@ -72,7 +70,7 @@ static void reply(const char *source, const struct engine_request *r, struct out
     struct buf b = BUF_EMPTY;
     struct json_writer w = {.out = &b};
 
-    if (yaml_parse_standard(str_from(openapi_shared_yml), a, &shared, &errors) < 0 ||
+    if (yaml_parse_standard(str_from((const char *)shared_yml), a, &shared, &errors) < 0 ||
         yaml_parse_standard(str_from(source), a, &own, &errors) < 0) {
         error_list_clear(&errors);
         out_reply_error(out, r->id, 500, "the OpenAPI document in this binary is not valid YAML");
@@ -84,10 +82,10 @@ static void reply(const char *source, const struct engine_request *r, struct out
 
 void openapi_reply_global(const struct engine_request *r, struct out *out)
 {
-    reply(openapi_global_yml, r, out);
+    reply((const char *)global_yml, r, out);
 }
 
 void openapi_reply_edge(const struct engine_request *r, struct out *out)
 {
-    reply(openapi_edge_yml, r, out);
+    reply((const char *)edge_yml, r, out);
 }

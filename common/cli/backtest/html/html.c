@@ -12,11 +12,10 @@
 #define OPEN_ROWS 8
 #define HTML_ROWS_MAX 500 /* More than the days of the longest period. */
 
-__asm__(".section .rodata\n"
-        "backtest_template: .incbin \"common/cli/backtest/html/report.tmpl\"\n"
-        ".byte 0\n"
-        ".previous\n");
-extern const char backtest_template[];
+/* ccache notices a change to an embedded file only because this comment mentions __TIME__. */
+static const unsigned char report_tmpl[] = {
+#embed "report.tmpl" suffix(, )
+    0};
 
 struct dict {
     struct tv_entry *v;
@@ -171,8 +170,8 @@ int backtest_html_write(const char *path, const struct json_view *report, size_t
     put(a, &data, "gap_dates", find_gap_dates(a, report));
     put(a, &data, "night_from", tv_int(NIGHT_FROM_H));
     put(a, &data, "night_until", tv_int(NIGHT_UNTIL_H));
-    rc = template_execute(set, TEMPLATE_HTML, str_from(backtest_template), finish(&data), &env, a,
-                          &html, err);
+    rc = template_execute(set, TEMPLATE_HTML, str_from((const char *)report_tmpl), finish(&data),
+                          &env, a, &html, err);
     template_set_free(set);
     if (rc == 0)
         rc = file_write_atomic(path, html, 0644, err);
