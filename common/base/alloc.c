@@ -1,6 +1,7 @@
 /* Implements the allocation functions declared in base.h, which abort when memory runs out. */
 #include "common/base/base.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +16,7 @@ static size_t array_bytes(size_t count, size_t size)
 {
     size_t n;
 
-    if (__builtin_mul_overflow(count, size, &n))
+    if (ckd_mul(&n, count, size))
         abort();
     return n != 0 ? n : 1; /* Avoid malloc(0), which may return NULL. */
 }

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -32,7 +33,7 @@ static struct block *block_new(size_t cap)
     struct block *b;
     size_t n;
 
-    if (__builtin_add_overflow(sizeof(*b), cap, &n))
+    if (ckd_add(&n, sizeof(*b), cap))
         abort();
     b = xmalloc(n);
     b->next = NULL;
@@ -100,7 +101,7 @@ void *arena_alloc_raw(struct arena *a, size_t n)
 
     if (n == 0)
         n = 1;
-    if (__builtin_add_overflow(n, (size_t)(GAP + ALIGNMENT - 1), &padded))
+    if (ckd_add(&padded, n, (size_t)(GAP + ALIGNMENT - 1)))
         abort();
     padded -= padded % ALIGNMENT;
     if (b == NULL || b->cap - b->used < padded) {
@@ -131,7 +132,7 @@ void *arena_alloc_array(struct arena *a, size_t count, size_t size)
 {
     size_t n;
 
-    if (__builtin_mul_overflow(count, size, &n))
+    if (ckd_mul(&n, count, size))
         abort();
     return arena_alloc(a, n);
 }

@@ -39,7 +39,8 @@ bool ascii_is_token(struct str s);
 
 /* ---- Hexadecimal (output is lowercase, input may use either case) ---- */
 
-static inline int hex_digit(char c) /* Returns the digit's value, or -1 if c is not a hex digit. */
+/* Returns the digit's value, or -1 if c is not a hex digit. */
+MUST_CHECK static inline int hex_digit(char c)
 {
     return ascii_is_digit(c)                        ? c - '0'
            : (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10
@@ -75,4 +76,4 @@ MUST_CHECK int base62_read(struct str text, struct arena *a, struct str *ret, st
 void url_escape(struct buf *b, struct str s, const char *also);
 /* Decodes a percent-encoded string. Returns false if a % is not followed by two hex digits, and
  * sets *ret_error_at (which is optional) to the offset of that %. */
-bool url_unescape(struct buf *b, struct str s, bool plus_is_space, size_t *ret_error_at);
+MUST_CHECK bool url_unescape(struct buf *b, struct str s, bool plus_is_space, size_t *ret_error_at);

@@ -2,16 +2,9 @@
  * any access to it. They do nothing in other builds. */
 #pragma once
 
-#if defined(__has_feature)
 #if __has_feature(address_sanitizer)
-#define POISONS 1
-#endif
-#endif
-#if defined(__SANITIZE_ADDRESS__)
-#define POISONS 1
-#endif
-#ifdef POISONS
 #include <sanitizer/asan_interface.h>
+#define POISONS 1
 #define POISON(p, n) ASAN_POISON_MEMORY_REGION((p), (n))
 #define UNPOISON(p, n) ASAN_UNPOISON_MEMORY_REGION((p), (n))
 #else

@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 static bool is_space(char c)
@@ -123,8 +124,7 @@ bool str_to_u64(struct str s, uint64_t *ret)
             return false;
         if (i < 19) /* 19 digits cannot overflow. */
             v = v * 10 + (uint64_t)(s.p[i] - '0');
-        else if (__builtin_mul_overflow(v, (uint64_t)10, &v) ||
-                 __builtin_add_overflow(v, (uint64_t)(s.p[i] - '0'), &v))
+        else if (ckd_mul(&v, v, (uint64_t)10) || ckd_add(&v, v, (uint64_t)(s.p[i] - '0')))
             return false;
     }
     *ret = v;

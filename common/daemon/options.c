@@ -5,13 +5,14 @@
 #include "common/base/vec.h"
 #include "common/daemon/version.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 static int seconds_parse(struct str s, int64_t *ret_ms, struct err *err)
 {
     int64_t n;
 
-    if (!str_to_i64(s, &n) || __builtin_mul_overflow(n, 1000, &n))
+    if (!str_to_i64(s, &n) || ckd_mul(&n, n, 1000))
         return go_duration_parse(s, ret_ms, err);
     *ret_ms = n;
     return 0;

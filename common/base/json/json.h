@@ -70,7 +70,7 @@ struct json_each {
     struct json_object *list, *o;
     size_t i;
 };
-bool json_next(struct json_each *it);
+MUST_CHECK bool json_next(struct json_each *it);
 
 #define JSON_WRITER_DEPTH_MAX 63
 

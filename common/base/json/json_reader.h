@@ -54,10 +54,10 @@ bool json_reader_has_more(struct json_reader *r);
 void json_reader_open(struct json_reader *r);
 /* Returns true if the array has another element. Otherwise consumes the closing bracket and returns
  * false. */
-bool json_reader_more(struct json_reader *r);
+MUST_CHECK bool json_reader_more(struct json_reader *r);
 /* Reads the object's next key, or consumes the closing brace and returns false. The key is valid
  * until the next string is read. A NUL in a key is an error. */
-bool json_reader_key(struct json_reader *r, struct str *ret);
+MUST_CHECK bool json_reader_key(struct json_reader *r, struct str *ret);
 
 /* Reads up to `max_pairs` object members whose key and value are both strings, with no escapes and
  * no surrounding whitespace. This is a fast path for machine-generated JSON, and can be called
@@ -78,7 +78,7 @@ void json_reader_skip(struct json_reader *r);
 /* These functions read the next value if it has the expected type. They return false if the type is
  * wrong or a number does not fit. The input is then not in the expected format, and the caller
  * should stop reading it. */
-bool json_reader_get_str(struct json_reader *r, struct arena *a, struct str *ret);
-bool json_reader_get_i64(struct json_reader *r, int64_t *ret);
-bool json_reader_get_u64(struct json_reader *r, uint64_t *ret);
-bool json_reader_get_bool(struct json_reader *r, bool *ret);
+MUST_CHECK bool json_reader_get_str(struct json_reader *r, struct arena *a, struct str *ret);
+MUST_CHECK bool json_reader_get_i64(struct json_reader *r, int64_t *ret);
+MUST_CHECK bool json_reader_get_u64(struct json_reader *r, uint64_t *ret);
+MUST_CHECK bool json_reader_get_bool(struct json_reader *r, bool *ret);

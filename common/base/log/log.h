@@ -19,7 +19,7 @@ struct log_record {
 };
 
 const char *log_level_name(enum log_level level); /* Returns "debug", "info", "warn" or "error". */
-bool log_level_parse(struct str text, enum log_level *ret); /* Ignores case. */
+MUST_CHECK bool log_level_parse(struct str text, enum log_level *ret); /* Ignores case. */
 
 /* Appends one line of the form `ts=… level=… component=… msg=… key=value…`. Control characters and
  * quotes are escaped as in Go. */

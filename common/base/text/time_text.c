@@ -6,6 +6,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdckdint.h>
 
 #define WALL_YEAR_1 INT64_C(-62135596800000) /* Go's zero time, 0001-01-01T00:00:00Z. */
 #define WALL_YEAR_9999_END INT64_C(253402300799999)
@@ -279,8 +280,8 @@ int duration_parse(struct str text, int64_t *ret_ms, struct err *err)
         if (i < next)
             return not_a_duration(text, err);
         next = i + 1;
-        if (__builtin_mul_overflow(v, (uint64_t)prom_units[i].ms * NS_PER_MS, &ns) ||
-            __builtin_add_overflow(total_ns, ns, &total_ns) || total_ns > ns_max)
+        if (ckd_mul(&ns, v, (uint64_t)prom_units[i].ms * NS_PER_MS) ||
+            ckd_add(&total_ns, total_ns, ns) || total_ns > ns_max)
             return err_set(err, -EINVAL, "duration out of range");
     }
     *ret_ms = (int64_t)(total_ns / NS_PER_MS);
@@ -351,14 +352,13 @@ static int parse_go_component(struct str *rest, struct str text, uint64_t *total
         return err_set(err, -EINVAL,
                        "time: unknown unit \"" STR_FMT "\" in duration \"" STR_FMT "\"",
                        STR_ARG(excerpt(unit)), STR_ARG(excerpt(text)));
-    if (__builtin_mul_overflow(v, known->ns, &ns))
+    if (ckd_mul(&ns, v, known->ns))
         return bad_go_duration(text, err);
     for (j = 0; j < part.n && j < 15; j++, scale *= 10)
         fraction = fraction * 10 + (uint64_t)(part.p[j] - '0');
-    if (__builtin_add_overflow(ns, (uint64_t)((unsigned __int128)fraction * known->ns / scale),
-                               &ns))
+    if (ckd_add(&ns, ns, (uint64_t)((unsigned __int128)fraction * known->ns / scale)))
         return bad_go_duration(text, err);
-    if (__builtin_add_overflow(*total_ns, ns, total_ns) || *total_ns > INT64_MAX)
+    if (ckd_add(total_ns, *total_ns, ns) || *total_ns > INT64_MAX)
         return bad_go_duration(text, err);
     return 0;
 }
@@ -409,7 +409,7 @@ int size_parse(struct str text, uint64_t *ret_bytes, struct err *err)
                        "invalid size \"" STR_FMT "\": expected an integer with an optional unit "
                        "(B, KB, MB, GB, KiB, MiB or GiB)",
                        STR_ARG(excerpt(text)));
-    if (__builtin_mul_overflow(v, known->bytes, &v))
+    if (ckd_mul(&v, v, known->bytes))
         return err_set(err, -ERANGE, "size \"" STR_FMT "\" is out of range",
                        STR_ARG(excerpt(text)));
     *ret_bytes = v;

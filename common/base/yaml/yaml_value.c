@@ -5,6 +5,7 @@
 #include "common/base/text/float_text.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #define TAG_PREFIX "tag:yaml.org,2002:"
 
@@ -84,9 +85,8 @@ static bool to_magnitude(struct str s, unsigned base, uint64_t *ret)
         /* For a non-digit, -1 wraps around and exceeds every base. */
         unsigned d = (unsigned)hex_digit(s.p[i]);
 
-        if (d >= base || v > (UINT64_MAX - d) / base)
+        if (d >= base || ckd_mul(&v, v, base) || ckd_add(&v, v, d))
             return false;
-        v = v * base + d;
     }
     *ret = v;
     return s.n > 0;

@@ -8,6 +8,7 @@
 #include "common/core/mute/silence_check.h"
 #include "common/core/mute/silence_pack.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 
 struct stored_silence {
@@ -192,7 +193,7 @@ static int64_t add_saturating(int64_t wall_ms, int64_t by_ms)
 {
     int64_t sum;
 
-    return __builtin_add_overflow(wall_ms, by_ms, &sum) ? TIME_NEVER - 1 : sum;
+    return ckd_add(&sum, wall_ms, by_ms) ? TIME_NEVER - 1 : sum;
 }
 
 /* Updates the silence's state, index entries and wake-up time for the current time. */

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <math.h>
+#include <stdckdint.h>
 
 #define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
@@ -20,7 +21,7 @@ bool scalar_to_i64(struct str s, int64_t *ret)
 {
     bool negative = s.n > 0 && s.p[0] == '-';
     unsigned base = 10, digits = 0;
-    uint64_t v = 0;
+    int64_t v = 0;
 
     if (s.n > 0 && (s.p[0] == '-' || s.p[0] == '+'))
         s = str_sub(s, 1, s.n);
@@ -35,14 +36,13 @@ bool scalar_to_i64(struct str s, int64_t *ret)
 
         if (c == '_')
             continue;
-        if (d >= base || v > (uint64_t)(INT64_MAX - d) / base)
+        if (d >= base || ckd_mul(&v, v, base) || ckd_add(&v, v, d))
             return false;
-        v = v * base + d;
         digits++;
     }
     if (digits == 0)
         return false;
-    *ret = negative ? -(int64_t)v : (int64_t)v;
+    *ret = negative ? -v : v;
     return true;
 }
 

@@ -5,6 +5,8 @@
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 
+#include <stdckdint.h>
+
 static const char *const months[] = {"January",   "February", "March",    "April",
                                      "May",       "June",     "July",     "August",
                                      "September", "October",  "November", "December"};
@@ -388,8 +390,8 @@ int64_t go_time_sub(struct go_time a, struct go_time b)
 {
     int64_t s, ns;
 
-    if (__builtin_sub_overflow(a.sec, b.sec, &s) || __builtin_mul_overflow(s, NS_PER_S, &ns) ||
-        __builtin_add_overflow(ns, (int64_t)a.nsec - b.nsec, &ns))
+    if (ckd_sub(&s, a.sec, b.sec) || ckd_mul(&ns, s, NS_PER_S) ||
+        ckd_add(&ns, ns, (int64_t)a.nsec - b.nsec))
         return a.sec < b.sec ? INT64_MIN : INT64_MAX;
     return ns;
 }
@@ -432,11 +434,11 @@ int64_t go_duration_round(int64_t ns, int64_t unit)
     if (ns < 0) {
         if (-rest < unit - -rest)
             return ns - rest;
-        return __builtin_sub_overflow(ns - rest, unit, &rounded) ? INT64_MIN : rounded;
+        return ckd_sub(&rounded, ns - rest, unit) ? INT64_MIN : rounded;
     }
     if (rest < unit - rest)
         return ns - rest;
-    return __builtin_add_overflow(ns - rest, unit, &rounded) ? INT64_MAX : rounded;
+    return ckd_add(&rounded, ns - rest, unit) ? INT64_MAX : rounded;
 }
 
 /* Appends n / 10^digits as a decimal without trailing zeros. */

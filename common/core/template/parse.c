@@ -10,6 +10,8 @@
 #include "common/core/template/funcs.h"
 #include "common/core/template/lex.h"
 
+#include <stdckdint.h>
+
 /* Maximum nesting of parentheses and blocks, because the C stack does not grow as Go's does. */
 #define NESTING_MAX 200
 
@@ -267,8 +269,8 @@ static bool parse_uint(struct str s, uint64_t *ret)
     for (size_t i = 0; i < s.n; i++) {
         int digit = hex_digit(s.p[i]);
 
-        if (digit < 0 || (uint64_t)digit >= base || __builtin_mul_overflow(v, base, &v) ||
-            __builtin_add_overflow(v, (uint64_t)digit, &v))
+        if (digit < 0 || (uint64_t)digit >= base || ckd_mul(&v, v, base) ||
+            ckd_add(&v, v, (uint64_t)digit))
             return false;
     }
     *ret = v;

@@ -348,10 +348,7 @@ static void apply_alert(struct global *g, void *arg, struct out *out)
         .starts_wall_ms = was_firing ? report->s.starts_wall_ms : now.wall_ms,
         .ends_wall_ms = a->resolved ? now.wall_ms : 0,
         .first_seen_wall_ms = was_firing ? report->s.first_seen_wall_ms : now.wall_ms,
-        .transitions = 1};
-    /* In a conditional expression, gcc 14.2 would read through `report` even if it is NULL. */
-    if (was_firing)
-        row.transitions += report->s.transitions;
+        .transitions = was_firing ? report->s.transitions + 1 : 1};
     (void)report_apply(g, s, in->fp, &row, out);
 }
 
