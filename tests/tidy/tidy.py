@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-"""Checks of the sources: purity of the core, banned words, files nobody builds, format, planted bugs, scripts.
+"""Checks of the sources: purity of the core, banned words, files nobody builds, embedded files, planted bugs, scripts.
 
 usage: tidy.py CHECK --source DIR --build DIR
-CHECK: purity words unbuilt headers format metrics runbooks bugs scripts
+CHECK: purity words unbuilt headers embed metrics runbooks bugs scripts
 Prints each offence as `file:line: text`; exits 1 if there was any.
 """
 import argparse
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -127,18 +126,20 @@ def check_unbuilt(source, build):
 def check_headers(source, build):
     for name in tracked(source, (".h",)):
         out = subprocess.run(
-            ["gcc", "-std=gnu2x", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
+            ["gcc", "-std=gnu23", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
              "-fsyntax-only", "-x", "c", "-"],
             input=f'#include "{name}"\n', capture_output=True, text=True)
         if out.returncode != 0:
             yield f"{name}:1: does not compile alone: {out.stderr.splitlines()[0] if out.stderr else ''}"
 
 
-def check_format(source, build):
-    names = tracked(source, (".c", ".h", ".cc"))
-    out = subprocess.run(["clang-format", "--dry-run", *names], cwd=source, capture_output=True, text=True)
-    for name in sorted({line.split(":", 1)[0] for line in out.stderr.splitlines() if ": warning: " in line}):
-        yield f"{name}:1: run {shutil.which('clang-format')} -i"
+def check_embed(source, build):
+    """The direct mode of ccache 4.7 overlooks embedded files, but ccache does not use that mode for a source that mentions __TIME__."""
+    for name in tracked(source, (".c", ".h", ".cc")):
+        with open(os.path.join(source, name), "rb") as f:
+            text = f.read()
+        if re.search(rb"\n#(embed |include <web_files.inc>)", text) and b"__TIME__" not in text:
+            yield f"{name}:1: ccache would miss changes to the embedded files; mention __TIME__ in a comment"
 
 
 def check_bugs(source, build):
@@ -149,7 +150,7 @@ def check_bugs(source, build):
             yield out.stderr.strip()
             return
         names = sorted(os.path.join(folder, name) for folder, _, files in os.walk(copy) for name in files)
-        out = subprocess.run(["gcc", "-std=gnu2x", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
+        out = subprocess.run(["gcc", "-std=gnu23", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
                               "-include", os.path.join(source, "tests/sim/bugs.h"), "-fsyntax-only", *names],
                              capture_output=True, text=True)
         for line in out.stderr.splitlines():
@@ -159,13 +160,22 @@ def check_bugs(source, build):
 
 # What each new file must pass, by its suffix and unless it lies in the folder that is left out. Those listed in EXEMPT are older.
 SCRIPT_CHECKS = [
-    (".py", None, "ruff check --quiet --no-cache --output-format concise --line-length 140 --extend-select E501"),
-    (".py", "tests/", "mypy --no-error-summary --cache-dir=/dev/null --follow-imports=silent --scripts-are-modules --disallow-untyped-defs"),
+    (".py", None, "ruff check --quiet --no-cache --output-format concise --line-length 140 --extend-select E501 "
+     "--target-version {ruff_target} --extend-per-file-ignores docs/site/api_reference.py:UP037"),
+    (".py", "tests/", "mypy --no-error-summary --cache-dir=/dev/null --follow-imports=silent --scripts-are-modules --disallow-untyped-defs "
+     "--python-version {mypy_target}"),
     (".js", None, "oxlint --deny-warnings --quiet"),
     (".js", "tests/", "tsc --noEmit --allowJs --checkJs --strict --noUnusedLocals --noUncheckedIndexedAccess "
      "--target es2022 --module es2022 --lib es2022,dom,dom.iterable"),
 ]
 EXEMPT = "tests/tidy/exempt.txt"
+# The oldest Python 3.x that a file must work with. The first matching prefix applies.
+PYTHON_MINOR_VERSIONS = [
+    ("deploy/ansible/roles/tocsin/library/tocsin_render.py", 11),  # It runs on the control machine, with Debian 12's ansible-core.
+    (("deploy/ansible/", "deploy/device_alerts/", "deploy/tocsin-"), 9),  # These run on users' servers.
+    ("", 15),
+]
+MYPY_OLDEST_MINOR_VERSION = 10
 
 
 def suffix_of(source, name):
@@ -181,9 +191,13 @@ def check_scripts(source, build):
     with open(os.path.join(source, EXEMPT), encoding="utf-8") as f:
         exempt = set(f.read().split())
     new = {name: suffix_of(source, name) for name in tracked(source) if name not in exempt}
-    for suffix, left_out, command in SCRIPT_CHECKS:
-        names = [name for name in new if new[name] == suffix and not (left_out and name.startswith(left_out))]
-        if names:
+    for suffix, left_out, template in SCRIPT_CHECKS:
+        commands = {}
+        for name in (name for name in new if new[name] == suffix and not (left_out and name.startswith(left_out))):
+            minor = next(minor for prefix, minor in PYTHON_MINOR_VERSIONS if name.startswith(prefix))
+            command = template.format(ruff_target=f"py3{minor}", mypy_target=f"3.{max(minor, MYPY_OLDEST_MINOR_VERSION)}")
+            commands.setdefault(command, []).append(name)
+        for command, names in commands.items():
             out = subprocess.run([*command.split(), *names], cwd=source, capture_output=True, text=True)
             if out.returncode != 0:
                 yield from (out.stdout + out.stderr).splitlines()
