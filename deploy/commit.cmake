@@ -1,6 +1,6 @@
 # Writes OUTPUT, a C file with the commit that --version prints. The file is rewritten only when the commit changes, and only the three
 # programs link it. The commit comes from COMMIT if it is set, then from `git archive`, then from the work tree in SOURCE.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 set(archived "$Format:%H$")
 if(NOT COMMIT AND archived MATCHES "^[0-9a-f]+$")
     set(COMMIT ${archived})

@@ -46,7 +46,7 @@ def test_each_file_is_in_one_package(installed):
 def test_the_packages_need_what_the_build_needs():
     needs = set(re.search(r'BUILD_PACKAGES="(.*?)"', read("deploy/lib/packages.sh"), re.DOTALL)[1].split())
     stated = re.search(r"^Build-Depends: (.*?)\n\n", read("deploy/debian/control"), re.MULTILINE | re.DOTALL)[1]
-    assert {n.split()[0].strip(",") for n in stated.split("\n")} - {"debhelper-compat"} == needs - {"gcc", "g++"}  # those are always there
+    assert {n.split()[0].strip(",") for n in stated.split("\n")} - {"debhelper-compat"} == needs - {"binutils", "libc6-dev"}  # always there
 
 
 def test_the_mail_and_trap_programs_find_their_modules_but_no_package_depends_on_python(installed):
