@@ -1,5 +1,7 @@
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
+include(deploy/system_libraries.cmake)
 project(tocsin VERSION 0.8.0 LANGUAGES C CXX)
+include(deploy/check_compilers.cmake)
 
 set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
