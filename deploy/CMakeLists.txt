@@ -1,3 +1,11 @@
+# The programs contain the parts of libstdc++ that they use, because the system's libstdc++ can be older than the compiler. The symbols
+# are hidden, so the shared RE2 still uses the system's version. The sanitizers need the shared library to intercept new and delete.
+if(NOT TOCSIN_SANITIZE)
+    set(programs tocsin-edge tocsin-global tocsinctl)
+    set_property(TARGET ${programs} APPEND PROPERTY LINK_OPTIONS -static-libstdc++ LINKER:--exclude-libs=libstdc++.a)
+    set_property(TARGET ${programs} PROPERTY BUILD_RPATH)
+endif()
+
 # The files that `cmake --install` installs in addition to the binaries. deploy/debian/*.install assigns them to packages.
 include(GNUInstallDirs)
 install(PROGRAMS tocsin-takeover tocsin-mail tocsin-trap DESTINATION ${CMAKE_INSTALL_SBINDIR})

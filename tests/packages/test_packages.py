@@ -14,6 +14,7 @@ import subprocess
 import tarfile
 import threading
 import time
+from pathlib import Path
 
 import pytest
 import told
@@ -266,6 +267,14 @@ def pages_of(receiver, name):
 
 def fire(client, name, site="fra1"):
     client.run(f"tocsinctl --alertmanager.url=http://e1.{site}.example.org:9093 alert add alertname={name} severity=critical")
+
+
+def test_the_programs_are_hardened_and_do_not_need_the_toolchain(new: str, tmp_path: Path) -> None:
+    for name in ("tocsin-edge", "tocsin-global", "tocsinctl"):
+        subprocess.run(["dpkg-deb", "-x", *debs(new, name), tmp_path], check=True)
+        dynamic = subprocess.check_output(["readelf", "--wide", "--dynamic", "--dyn-syms", tmp_path / "usr/bin" / name], text=True)
+        assert not re.search(r"\(R(UN)?PATH\)|libstdc\+\+", dynamic)
+        assert "BIND_NOW" in dynamic and "__memcpy_chk" in dynamic
 
 
 def test_the_tutorial_and_the_backtest_guide(bare, new):
