@@ -3,6 +3,7 @@ docs/decisions/release-archives.md explains the design."""
 import hashlib
 import os
 import re
+import shlex
 import shutil
 import sys
 from pathlib import Path
@@ -14,11 +15,11 @@ SOURCE = Path(__file__).resolve().parents[2]
 SYSTEM_LIBRARIES = {"libc.so.6", "libm.so.6", "libresolv.so.2", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1", "libgcc_s.so.1"}
 NEWEST_VERSIONS = {"GLIBC": (2, 34), "GCC": (11, 0)}
 # The shared versions of these libraries need glibc 2.36, either directly or through another library.
-STATIC_LIBRARIES = ["libcrypt", "libevent", "libevent_openssl", "libevent_pthreads", "libre2", "libstdc++"]
+STATIC_LIBRARIES = ["libcrypt", "libevent", "libevent_openssl", "libevent_pthreads", "libre2"]
 # The source packages whose libraries may be distributed without source code. A library that is not listed is treated as copyleft.
 SOURCE_NOT_REQUIRED = {
-    "brotli", "cjose", "curl", "cyrus-sasl2", "gcc-12", "jansson", "json-c", "krb5", "libevent", "libffi", "libssh2", "libyaml", "libzstd",
-    "lz4", "nghttp2", "openldap", "openssl", "p11-kit", "postgresql-15", "re2", "sqlite3", "uthash", "wslay", "zlib",
+    "brotli", "cjose", "curl", "cyrus-sasl2", "gcc", "gcc-12", "jansson", "json-c", "krb5", "libevent", "libffi", "libssh2", "libyaml",
+    "libzstd", "lz4", "nghttp2", "openldap", "openssl", "p11-kit", "postgresql-15", "re2", "sqlite3", "uthash", "wslay", "zlib",
 }
 
 
@@ -44,22 +45,31 @@ def portability_problems(elf: Path) -> list[str]:
     return problems
 
 
+def compilers(root: Sysroot) -> tuple[list[str], list[str]]:
+    """Returns the commands for C and C++. clang builds for another architecture, because conda-forge has no cross compiler of GCC 16."""
+    if root.triplet.startswith(os.uname().machine):
+        return shlex.split(os.environ.get("CC") or "cc"), shlex.split(os.environ.get("CXX") or "c++")
+    return ["clang-22", f"--target={root.triplet}"], ["clang++-22", f"--target={root.triplet}"]
+
+
 def compile_programs(root: Sysroot, stage: Path) -> None:
-    build, libraries = root.path.with_name("build"), root.path / "usr/lib" / root.triplet
+    c, cxx = compilers(root)
+    # CMake would discard the other settings if the compiler of a build directory changed.
+    identity = repr([(shutil.which(command[0]), run(*command, "--version")) for command in (c, cxx)])
+    build = root.path.with_name(f"build-{hashlib.sha256(identity.encode()).hexdigest()[:8]}")
+    libraries = root.path / "usr/lib" / root.triplet
     for name in STATIC_LIBRARIES:  # Without the symbolic link, CMake and the linker choose the static library.
         root.library(f"{name}.a").with_suffix(".so").unlink(missing_ok=True)
-    # A cross compiler prefers its own, older copy of glibc's headers, which cannot be mixed with those in the sysroot.
-    is_native = root.triplet.startswith(os.uname().machine)
-    flags = "" if is_native else f'-isystem "{root.path}/usr/include/{root.triplet}" -isystem "{root.path}/usr/include"'
     settings = {
         "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": root.triplet.split("-")[0], "CMAKE_SYSROOT": root.path,
-        "CMAKE_C_COMPILER": f"{root.triplet}-gcc", "CMAKE_CXX_COMPILER": f"{root.triplet}-g++",
-        "CMAKE_C_FLAGS": flags, "CMAKE_CXX_FLAGS": flags, "CMAKE_EXE_LINKER_FLAGS": f'"-L{root.library("libstdc++.a").parent}"',
+        "CMAKE_STRIP": shutil.which(f"{root.triplet}-strip"),
+        "CMAKE_EXE_LINKER_FLAGS": f'"-Wl,-rpath-link,{libraries}:{root.path}/lib/{root.triplet}"',
         "CMAKE_FIND_ROOT_PATH_MODE_PROGRAM": "NEVER",
         **{f"CMAKE_FIND_ROOT_PATH_MODE_{kind}": "ONLY" for kind in ("LIBRARY", "INCLUDE", "PACKAGE")},
         "BUILD_TESTING": "OFF", "TOCSIN_WERROR": "OFF", "TOCSIN_ARCHIVE": "ON",
     }
-    env = {"PKG_CONFIG_SYSROOT_DIR": str(root.path), "PKG_CONFIG_LIBDIR": str(libraries / "pkgconfig"), "PKG_CONFIG_PATH": ""}
+    env = {"PKG_CONFIG_SYSROOT_DIR": str(root.path), "PKG_CONFIG_LIBDIR": str(libraries / "pkgconfig"), "PKG_CONFIG_PATH": "",
+           "CC": shlex.join(c), "CXX": shlex.join(cxx)}
     run("cmake", "--preset", "release", "-B", build, *(f"-D{name}={value}" for name, value in settings.items()), cwd=SOURCE, env=env)
     run("cmake", "--build", build, "--parallel", os.environ.get("JOBS") or str(len(os.sched_getaffinity(0))), env=env)
     installed = empty_directory(root.path.with_name("installed"))
@@ -85,16 +95,26 @@ def bundle_libraries(root: Sysroot, stage: Path) -> dict[str, Package]:
 
 def embedded_libraries(root: Sysroot) -> dict[str, Package]:
     """Returns the package of each library that is compiled or linked into the programs."""
-    paths = [root.path / "usr/include/uthash.h", *(root.library(f"{name}.a") for name in [*STATIC_LIBRARIES, "libgcc"])]
-    return {path.name: root.owners[path] for path in paths}
+    paths = [root.path / "usr/include/uthash.h", *(root.library(f"{name}.a") for name in STATIC_LIBRARIES)]
+    libraries = {path.name: root.owners[path] for path in paths}
+    _, cxx = compilers(root)
+    for name in ("libstdc++.a", "libgcc.a"):  # GCC links its own runtime libraries, and clang links those in the sysroot.
+        path = Path(run(*cxx, f"--sysroot={root.path}", f"-print-file-name={name}").strip()).resolve()
+        if path in root.owners:
+            libraries[name] = root.owners[path]
+        else:
+            version = run(*cxx, "-dumpversion").strip()
+            libraries[name] = Package("gcc", version, "gcc", version)
+    return libraries
 
 
 def add_documents(root: Sysroot, stage: Path, libraries: dict[str, Package]) -> None:
     documents = stage / "share/doc/tocsin"
     shutil.copytree("/usr/share/common-licenses", documents / "licenses/common-licenses")
     for package in libraries.values():
-        shutil.copyfile(root.path / "usr/share/doc" / package.name / "copyright", documents / "licenses" / f"{package.name}.txt")
-    rows = [("FILE", "DEBIAN-PACKAGE", "VERSION", "SOURCE-PACKAGE"),
+        name = "gcc-12-base" if package.name == "gcc" else package.name  # All versions of GCC's runtime have the same license.
+        shutil.copyfile(root.path / "usr/share/doc" / name / "copyright", documents / "licenses" / f"{package.name}.txt")
+    rows = [("FILE", "PACKAGE", "VERSION", "SOURCE-PACKAGE"),
             *((file, p.name, p.version, f"{p.source}={p.source_version}") for file, p in sorted(libraries.items()))]
     (documents / "LIBRARIES").write_text("".join("{:23} {:19} {:33} {}\n".format(*row) for row in rows))
     for name in ("LICENSE", "CHANGELOG.md", "deploy/archive-files/NOTICE"):

@@ -11,7 +11,7 @@ from archives import is_available, portability_problems
     ("rand", ["-Wl,--enable-new-dtags,-rpath,/opt"], ["program has a RUNPATH, so it would not find all bundled libraries"]),
 ])
 def test_the_problems_of_a_program_are_reported(tmp_path, function, flags, problems):
-    subprocess.run(["gcc", "-x", "c", "-", "-o", tmp_path / "program", *flags], text=True, check=True,
+    subprocess.run(["gcc", "--sysroot=/", "-x", "c", "-", "-o", tmp_path / "program", *flags], text=True, check=True,
                    input=f"#include <stdlib.h>\nint main(void) {{ return {function}(); }}\n")
     assert portability_problems(tmp_path / "program") == problems
 
