@@ -7,7 +7,6 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -17,6 +16,8 @@ from hosts import blocks
 
 ANSIBLE = Path(__file__).resolve().parents[2] / "deploy/ansible"
 TOCSINCTL = os.path.abspath(os.path.join(os.environ["PROGRAMS"], "tocsinctl"))
+# The interpreter of the modules. It needs ansible-core, PyYAML and cryptography.
+MODULE_PYTHON = os.environ.get("MODULE_PYTHON", "/usr/bin/python3")
 EDGE_HASH = f"$2y$10${'e' * 53}"
 BOB = "  - {name: bob, groups: [sre], contacts: {email: bob@example.org, phone: +4917100}, notify: [{receiver: email}]}\n"
 ADOPTED = """\
@@ -31,8 +32,9 @@ def prepare(directory, *options, is_verbose=True):
                    "ANSIBLE_HOME": str(directory / "ansible"), "ANSIBLE_REMOTE_TMP": str(directory / "ansible"),
                    "ANSIBLE_CALLBACK_PLUGINS": str(ANSIBLE / "callback_plugins"), "ANSIBLE_VERBOSITY": "3" if is_verbose else "0"}
     done = subprocess.run(["ansible-playbook", "-i", "inventory.yml", ANSIBLE / "rollout.yml", "--tags", "prepare", "--diff",
-                           "-e", f"tocsin_ctl={TOCSINCTL} tocsin_packages=", *options], cwd=directory, env=environment, check=False,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                           "-e", f"tocsin_ctl={TOCSINCTL} tocsin_packages= ansible_python_interpreter={MODULE_PYTHON}", *options],
+                          cwd=directory, env=environment, check=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True)
     print(done.stdout)
     return done.returncode, done.stdout
 
@@ -283,7 +285,7 @@ def test_a_misspelled_route_stops_the_rollout_unless_the_operator_overrides_that
 
 
 def run_module(name, arguments, **environment):
-    done = subprocess.run([sys.executable, "-B", ANSIBLE / f"roles/tocsin/library/{name}.py"], env=os.environ | environment, check=True,
+    done = subprocess.run([MODULE_PYTHON, "-B", ANSIBLE / f"roles/tocsin/library/{name}.py"], env=os.environ | environment, check=True,
                           input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), capture_output=True, text=True)
     return json.loads(done.stdout)
 

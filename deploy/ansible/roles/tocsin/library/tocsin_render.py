@@ -1,4 +1,7 @@
-"""The Ansible module that issues the certificates and renders the files of every node on the control machine."""
+"""The Ansible module that issues the certificates and renders the files of every node on the control machine. It must work with
+Python 3.9."""
+from __future__ import annotations
+
 import base64
 import copy
 import hashlib
@@ -8,7 +11,7 @@ import re
 import shutil
 import subprocess
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
@@ -283,13 +286,13 @@ def run(*argv: str, cwd: Path | None = None) -> str:
 
 def expiry(item: Any, attribute: str) -> datetime:
     """Older versions of the cryptography library have only the attribute without a time zone."""
-    return getattr(item, f"{attribute}_utc", None) or getattr(item, attribute).replace(tzinfo=UTC)
+    return getattr(item, f"{attribute}_utc", None) or getattr(item, attribute).replace(tzinfo=timezone.utc)
 
 
 class Authority:
     """The CA directory, as described in docs/formats/pki.md."""
 
-    def __init__(self, directory: Path, tocsinctl: str, others: list["Authority"]) -> None:
+    def __init__(self, directory: Path, tocsinctl: str, others: list[Authority]) -> None:
         """The nodes also trust the other CAs, so that the CA can be replaced one node at a time."""
         self.directory, self.tocsinctl, self.others = directory, tocsinctl, others
         header, *lines = (directory / "index.tsv").read_text().splitlines()
@@ -299,7 +302,7 @@ class Authority:
                 raise Invalid(f"{other.directory} has another trust domain; create it again with --trust-domain {self.trust_domain}")
         rows = [line.split("\t") for line in lines if not line.startswith("#")]
         self.valid = {int(row[0], 16): row[2].split("/", 3)[3] for row in rows
-                      if row[1] == "valid" and datetime.fromisoformat(row[4]) > datetime.now(UTC)}
+                      if row[1] == "valid" and datetime.fromisoformat(row[4].replace("Z", "+00:00")) > datetime.now(timezone.utc)}
 
     def pki(self, *arguments: str) -> None:
         run(self.tocsinctl, "pki", *arguments, "--dir", self.directory.name, cwd=self.directory.parent)
@@ -315,7 +318,7 @@ class Authority:
 
     def update(self, nodes: list[Node], days: int) -> list[str]:
         """Replaces the files that are missing, revoked or about to expire, and returns their names."""
-        deadline = datetime.now(UTC) + timedelta(days=days)
+        deadline = datetime.now(timezone.utc) + timedelta(days=days)
         issued = []
         for node in nodes:
             if self.is_current(node, deadline):
