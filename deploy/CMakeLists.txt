@@ -4,6 +4,8 @@ if(NOT TOCSIN_SANITIZE)
     set(programs tocsin-edge tocsin-global tocsinctl)
     set_property(TARGET ${programs} APPEND PROPERTY LINK_OPTIONS -static-libstdc++ LINKER:--exclude-libs=libstdc++.a)
     set_property(TARGET ${programs} PROPERTY BUILD_RPATH)
+    # Only Debian's GCC has these defaults. The debug packages need the build ID.
+    set_property(TARGET ${programs} APPEND PROPERTY LINK_OPTIONS LINKER:--as-needed,--build-id)
 endif()
 
 # The files that `cmake --install` installs in addition to the binaries. deploy/debian/*.install assigns them to packages.

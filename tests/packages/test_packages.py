@@ -272,9 +272,9 @@ def fire(client, name, site="fra1"):
 def test_the_programs_are_hardened_and_do_not_need_the_toolchain(new: str, tmp_path: Path) -> None:
     for name in ("tocsin-edge", "tocsin-global", "tocsinctl"):
         subprocess.run(["dpkg-deb", "-x", *debs(new, name), tmp_path], check=True)
-        dynamic = subprocess.check_output(["readelf", "--wide", "--dynamic", "--dyn-syms", tmp_path / "usr/bin" / name], text=True)
+        dynamic = subprocess.check_output(["readelf", "-W", "--dynamic", "--dyn-syms", "--notes", tmp_path / "usr/bin" / name], text=True)
         assert not re.search(r"\(R(UN)?PATH\)|libstdc\+\+", dynamic)
-        assert "BIND_NOW" in dynamic and "__memcpy_chk" in dynamic
+        assert "BIND_NOW" in dynamic and "__memcpy_chk" in dynamic and "Build ID" in dynamic
 
 
 def test_the_tutorial_and_the_backtest_guide(bare, new):
@@ -627,7 +627,7 @@ def unpack(layout, folder):
 
     manifest = read(blob(read(os.path.join(layout, "index.json"))["manifests"][0]))
     with tarfile.open(blob(manifest["layers"][0])) as tar:
-        tar.extractall(folder, numeric_owner=True)
+        tar.extractall(folder, numeric_owner=True, filter="fully_trusted")
     return read(blob(manifest["config"]))["config"]
 
 
