@@ -30,7 +30,8 @@ def test_an_older_edge_on_standby_pages_only_when_the_snooze_ends(tmp_path, rele
 
 @pytest.mark.parametrize("is_acknowledged", [False, True], ids=["unanswered", "acknowledged"])
 def test_after_an_upgrade_and_the_repair_only_the_survivor_pages(tmp_path, release, is_acknowledged):
-    """The release snoozes the alarm, and its attachments also cover the hosts that were acknowledged long ago."""
+    """Release 0.7.0 snoozes the alarm, and its attachments also cover the hosts that were acknowledged long ago. Later releases only
+    acknowledge the alarm."""
     if release.precedes("0.7.0"):
         pytest.skip("incidents can be attached since 0.7.0")
     switch, survivor = alert("SwitchDown", "network", "sw3"), alert("ReplicationLag", "database", "db1")
@@ -59,7 +60,9 @@ def test_after_an_upgrade_and_the_repair_only_the_survivor_pages(tmp_path, relea
         for node in list(f.other_programs):
             f.upgrade(node)
         assert f.messages[before:] == []
-        assert [i.get("cause_title") for i in f.open_incidents() if i["title"] != CAUSE] == [CAUSE] * len(attached)
+        alarm_cause = CAUSE if release.precedes("0.8.0") else None
+        assert [i.get("cause_title") for i in f.open_incidents() if i["title"] == ALARM] == [alarm_cause]
+        assert [i.get("cause_title") for i in f.open_incidents() if i["title"] not in (CAUSE, ALARM)] == [CAUSE] * (len(attached) - 1)
 
         f.resolve(switch, *symptoms)
         f.wait(10 * MINUTE)

@@ -1,23 +1,24 @@
-"""A hub's cluster also has an edge of an earlier release, which knows nothing of reports_for (R18)."""
+"""A hub's cluster also has an edge of an earlier release. Release 0.7.0 does not know reports_for (R18)."""
 import pytest
 from fleet import MINUTE
 from hub_fleet import HUB, HubFleet, hosts_paged, summary
 from hub_windows import AT_HUB, WINDOWS
 
 
-@pytest.fixture(name="programs")
-def older_programs(release):
+def use_release(fleet, edge, release):
     if release.precedes("0.7.0"):
         pytest.skip("hubs are tested with the edges of 0.7.0 and later")
-    return release.programs
+    fleet.other_programs[edge] = release.programs
+    if release.precedes("0.8.0"):
+        fleet.without_reports_for.add(edge)
 
 
 @pytest.mark.parametrize("label, old, new", [("site", "fra1/e1", "fra1/e2"), ("datacenter", "fra1/e2", "fra1/e1")])
 @pytest.mark.parametrize("window", WINDOWS, ids=str)
 @pytest.mark.parametrize("old_is_first", [True, False], ids=["old_first", "new_first"])
-def test_a_window_mutes_exactly_the_matching_alerts(tmp_path, programs, label, old, new, window, old_is_first):
+def test_a_window_mutes_exactly_the_matching_alerts(tmp_path, release, label, old, new, window, old_is_first):
     with HubFleet(str(tmp_path), label) as f:
-        f.other_programs[old] = programs
+        use_release(f, old, release)
         f.launch()
         destinations = {"Old": [old], "New": [new], "OldThenNew": [old, new], "NewThenOld": [new, old]}
 
@@ -53,9 +54,9 @@ def test_a_window_mutes_exactly_the_matching_alerts(tmp_path, programs, label, o
         assert [f.muted("LateOldThenNew", edge) for edge in (old, new)] == [[], []]
 
 
-def test_an_alert_keeps_its_site_if_the_older_edge_reconnects_first(tmp_path, programs):
+def test_an_alert_keeps_its_site_if_the_older_edge_reconnects_first(tmp_path, release):
     with HubFleet(str(tmp_path), "datacenter") as f:
-        f.other_programs["fra1/e1"] = programs
+        use_release(f, "fra1/e1", release)
         f.launch()
         f.window("site=lon1")
         f.cut(HUB)

@@ -80,6 +80,7 @@ class HubFleet(Fleet):
         self.sites = {HUB: ["e1", "e2"], "nyc1": ["e1"], "ams1": ["e1"]}
         self.mesh, self.label = True, label
         self.listed, self.permitted = ["ams1", "lon1"], ["ams1", "lon1"]
+        self.without_reports_for: set[str] = set()
         self.standby_user = "root"
         self.extra_settings: dict[str, Any] = {}
         self.notifications: list[Notification] = []
@@ -111,7 +112,7 @@ class HubFleet(Fleet):
             "share": {"enabled": True},
             "receivers": [{"name": "standby", "digest": False, "webhook_configs": [{"url": f"http://{self.address('receiver')}/standby"}]}],
             "standby": {"steps": [{"notify": [{"receiver": "standby", "user": self.standby_user}], "delay": "10m"}]}}
-        if site == HUB and self.listed and f"{site}/{node}" not in self.other_programs:
+        if site == HUB and self.listed and f"{site}/{node}" not in self.without_reports_for:
             sections["reports_for"] = {"label": self.label, "sites": self.listed}
         return text + "".join(f"{key}: {json.dumps(value)}\n" for key, value in sections.items())
 
