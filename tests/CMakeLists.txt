@@ -3,6 +3,7 @@
 # PROCESSORS limits how many tests run at a time: a CPU-bound test counts as 2, and a test that mostly waits counts as 1 (the default).
 # Tests with a higher COST start earlier, so that short tests can fill the gaps that waiting tests leave.
 add_custom_target(unit_tests)
+set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/environment.cmake)
 # tests/run runs the tests that need only CPU time at low priority, so they may have to wait for all other tests.
 set(TOCSIN_IDLE_TIMEOUT 4500)
 if("$ENV{TOCSIN_LONG}" STREQUAL "1")

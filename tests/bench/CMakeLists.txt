@@ -9,7 +9,7 @@ target_link_libraries(bench_mute PRIVATE core)
 add_executable(bench_route route.c)
 target_link_libraries(bench_route PRIVATE core)
 
-add_test(NAME bench_loads COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/loads/test_generators.py)
+add_test(NAME bench_loads COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/loads/test_generators.py)
 set_tests_properties(bench_loads PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 
 # Instruction counts do not depend on the load of the machine, so a test can compare them with expected values. The test only runs
@@ -26,8 +26,8 @@ endif()
 add_executable(bench_scale scale.c scale_net.c)
 target_link_libraries(bench_scale PRIVATE edge_core global_core)
 add_dependencies(unit_tests bench_scale)
-add_test(NAME traffic_growth COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/traffic_growth.py $<TARGET_FILE:bench_scale>)
-add_test(NAME roster_traffic COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/roster_traffic.py $<TARGET_FILE:bench_scale> 5)
+add_test(NAME traffic_growth COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/traffic_growth.py $<TARGET_FILE:bench_scale>)
+add_test(NAME roster_traffic COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/roster_traffic.py $<TARGET_FILE:bench_scale> 5)
 set_tests_properties(traffic_growth roster_traffic PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 
 add_executable(bench_global global.c hierarchy.c past.c virtual_node.c)

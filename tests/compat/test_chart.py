@@ -137,10 +137,7 @@ def helm():
 @pytest.fixture(scope="module")
 def schema_errors():
     """A function that returns the errors in YAML manifests for a version of Kubernetes."""
-    venv = os.path.join(FETCHED, "schemas-env")
-    subprocess.run([sys.executable, "-m", "venv", venv], check=True)
-    subprocess.run([f"{venv}/bin/pip", "install", "--quiet", "--no-compile", "-r", f"{SCHEMAS}/requirements.txt"], check=True)
-    return lambda manifests, version: subprocess.run([f"{venv}/bin/python", f"{SCHEMAS}/validate.py", version], input=manifests,
+    return lambda manifests, version: subprocess.run([sys.executable, f"{SCHEMAS}/validate.py", version], input=manifests,
                                                      stdout=subprocess.PIPE, text=True, check=True).stdout
 
 

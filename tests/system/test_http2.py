@@ -1,15 +1,13 @@
-"""HTTP/2 to a receiver, by Debian's python3-h2: agreed on by ALPN, several messages on one connection, an answer that is a stream's
+"""HTTP/2 to a receiver, by the h2 library: agreed on by ALPN, several messages on one connection, an answer that is a stream's
 error, a server that says good-bye, redirects. The packages are fetched and unpacked into $FETCHED, nothing is installed."""
 import contextlib
 import json
-import os
 import queue
 import select
 import signal
 import socket
 import ssl
 import subprocess
-import sys
 import threading
 
 import pytest
@@ -18,16 +16,10 @@ from cluster import wait_for
 from edge import Edge
 from smtp_server import make_certificate
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 
 
 @pytest.fixture(scope="session")
 def h2():
-    folder = os.path.abspath(os.environ["FETCHED"])
-    os.makedirs(folder, exist_ok=True)
-    for name in ("python3-h2", "python3-hpack", "python3-hyperframe"):
-        subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_package "$1" "$2"', "fetch", name, folder], check=True, cwd=ROOT)
-        sys.path.append(os.path.join(folder, name, "usr/lib/python3/dist-packages"))
     import h2.config
     import h2.connection
     import h2.events

@@ -1,31 +1,22 @@
-"""Mail of the real tocsin-edge to a real mail server from Debian (python3-aiosmtpd): in the clear, by STARTTLS and by TLS from the first
+"""Mail of the real tocsin-edge to a real mail server (aiosmtpd): in the clear, by STARTTLS and by TLS from the first
 byte, with AUTH. The packages are fetched and unpacked into $FETCHED, nothing is installed."""
 import email
 import email.policy
 import json
-import os
 import queue
 import signal
 import ssl
-import subprocess
-import sys
 
 import pytest
 
 from edge import Edge
 from smtp_server import make_certificate
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 USER, PASSWORD = "alerts", "a b:c\"d"
 
 
 @pytest.fixture(scope="session")
 def aiosmtpd():
-    folder = os.path.abspath(os.environ["FETCHED"])
-    os.makedirs(folder, exist_ok=True)
-    for name in ("python3-aiosmtpd", "python3-public"):
-        subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_package "$1" "$2"', "fetch", name, folder], check=True, cwd=ROOT)
-        sys.path.append(os.path.join(folder, name, "usr/lib/python3/dist-packages"))
     import aiosmtpd.controller
     import aiosmtpd.smtp
     return aiosmtpd

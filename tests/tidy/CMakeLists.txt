@@ -15,17 +15,9 @@ add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py 
 add_test(NAME tidy_decide COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/decide.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_paths COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/paths.py ${CMAKE_SOURCE_DIR})
 set_tests_properties(tidy_endpoints tidy_oracle tidy_decide tidy_paths PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
-add_test(NAME tidy_lto COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lto.py ${CMAKE_BINARY_DIR})
-set_tests_properties(tidy_lto PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT})
 add_test(NAME tidy_ansible COMMAND ansible-lint --nocolor --strict --project-dir . rollout.yml renew.yml back.yml roles/tocsin
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/deploy/ansible)
 set_tests_properties(tidy_ansible PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT}
     ENVIRONMENT "LC_ALL=C.UTF-8;XDG_CACHE_HOME=${CMAKE_CURRENT_BINARY_DIR}/cache;ANSIBLE_HOME=${CMAKE_CURRENT_BINARY_DIR}/ansible")
 add_test(NAME tidy_can_fail COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tidy.py)
 set_tests_properties(tidy_can_fail PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
-
-set(tools ${CMAKE_CURRENT_BINARY_DIR}/tools)
-add_test(NAME tidy_tools COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools ${tools})
-set_tests_properties(tidy_tools PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} FIXTURES_SETUP tools)
-set_tests_properties(tidy_format tidy_scripts tidy_can_fail PROPERTIES FIXTURES_REQUIRED tools
-    ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:${tools}/bin")

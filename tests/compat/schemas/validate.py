@@ -1,4 +1,4 @@
-"""Validates Kubernetes manifests against the schemas in the packages of requirements.txt. Unknown fields are errors, as with
+"""Validates Kubernetes manifests against the schemas in packages from PyPI. Unknown fields are errors, as with
 `kubectl apply --validate=strict`.
 
 Usage: validate.py KUBERNETES_VERSION <manifests.yaml. Prints one line for each invalid object."""

@@ -1,4 +1,4 @@
-"""Runs schemathesis against the OpenAPI document that each kind of node serves. $SCHEMATHESIS is the path of its `st` command."""
+"""Runs schemathesis against the OpenAPI document that each kind of node serves."""
 
 import json
 import os
@@ -58,7 +58,7 @@ def test_the_responses_match_the_document(worlds, tier):
     assert served == set(routes(tier)) and "x-anchors" not in json.dumps(document)
     world.write("schemathesis.toml", METHODS + real_objects(world))
     result = subprocess.run(
-        [os.environ["SCHEMATHESIS"], "run", world.url(world.node) + DOCUMENT, f"--url={world.url(world.node)}", f"--auth={USER}:{PASSWORD}",
+        ["st", "run", world.url(world.node) + DOCUMENT, f"--url={world.url(world.node)}", f"--auth={USER}:{PASSWORD}",
          f"--tls-verify={world.path('pki/ca.pem')}", f"--checks={CHECKS}", *EFFORT, "--generation-deterministic", "--no-shrink",
          "--generation-with-security-parameters=false", "--suppress-health-check=all", "--continue-on-failure", "--no-color"],
         cwd=world.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 import browser
@@ -14,19 +15,8 @@ from terminal_login import TerminalLogin
 
 pytestmark = pytest.mark.skipif(browser.missing != "", reason=browser.missing)
 long_only = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="runs with TOCSIN_LONG=1")
-VERSION = "8.8.1"  # The last major version that supports Debian 12's Node.js 18.
-PUBLISHED_BEFORE = "2025-06-01"  # Pins the versions of the dependencies.
+PROVIDER = Path(sys.prefix, "node_modules/oidc-provider/lib/index.js")
 CLIENT = {"client_id": "tocsin", "client_secret": "secret of the client"}
-
-
-def fetch_provider():
-    directory = Path(os.environ["FETCHED"]).resolve() / f"oidc-provider-{VERSION}"
-    if not (directory / "complete").exists():
-        directory.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["npm", "install", "--prefix", directory, "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier",
-                        f"--before={PUBLISHED_BEFORE}", f"oidc-provider@{VERSION}"], check=True)
-        (directory / "complete").touch()
-    return directory / "node_modules/oidc-provider/lib/index.js"
 
 
 class SsoWorld(World):
@@ -42,7 +32,7 @@ class SsoWorld(World):
         client = {**CLIENT, "redirect_uris": [f"{self.url(node)}/auth/callback" for node in self.globals]}
         settings = {"host": HOST, "port": self.port("provider"), "client": client, "groups": {"dave": ["staff", "storage-engineers"]}}
         with open(self.path("provider.log"), "wb") as log:
-            self.provider = subprocess.Popen(["node", Path(__file__).with_name("oidc_provider.js"), fetch_provider(), json.dumps(settings)],
+            self.provider = subprocess.Popen(["node", Path(__file__).with_name("oidc_provider.js"), PROVIDER, json.dumps(settings)],
                                              stdout=log, stderr=log)
         wait_for("the provider", PATIENCE_S, lambda: "listening" in self.log("provider") or self.provider.poll() is not None)
         assert self.provider.poll() is None, self.log("provider")

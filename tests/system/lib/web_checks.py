@@ -2,13 +2,11 @@
 from __future__ import annotations
 
 import functools
-import os
-import subprocess
+import sys
 from pathlib import Path
 
 from browser import Browser
 
-AXE_VERSION = "4.14.2"
 
 # Measuring contrast takes most of axe's time. This script limits it to one element for each chain of tags, classes and states.
 SAMPLE_CONTRAST = """{
@@ -110,14 +108,7 @@ return [...found];
 
 @functools.cache
 def axe_source() -> str:
-    """Fetches axe-core, which has no dependencies, into $FETCHED."""
-    directory = Path(os.environ["FETCHED"]).resolve() / f"axe-core-{AXE_VERSION}"
-    if not (directory / "complete").exists():
-        directory.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["npm", "install", "--prefix", directory, "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier",
-                        f"axe-core@{AXE_VERSION}"], check=True)
-        (directory / "complete").touch()
-    return (directory / "node_modules/axe-core/axe.min.js").read_text(encoding="utf-8")
+    return Path(sys.prefix, "node_modules/axe-core/axe.min.js").read_text(encoding="utf-8")
 
 
 def accessibility(screen: Browser, thorough: bool = False) -> list[str]:

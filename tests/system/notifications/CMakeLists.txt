@@ -6,10 +6,3 @@ set_tests_properties(system_digests PROPERTIES COST 500)
 if(TOCSIN_SANITIZE) # The largest digests would outlast even a full lease, so only the release build runs the case with two nodes.
     set_property(TEST system_digests_scale APPEND PROPERTY ENVIRONMENT "PYTEST_ADDOPTS=-k 'not TwoGlobalNodes'")
 endif()
-
-set(slack_sdk ${CMAKE_CURRENT_BINARY_DIR}/slack_sdk)
-add_test(NAME system_slack_sdk_install
-    COMMAND ${CMAKE_SOURCE_DIR}/tests/tidy/tools ${slack_sdk} ${CMAKE_CURRENT_SOURCE_DIR}/requirements.txt)
-set_tests_properties(system_slack_sdk_install PROPERTIES LABELS system TIMEOUT 900 COST 200 FIXTURES_SETUP slack_sdk)
-set_tests_properties(system_chat_buttons system_socket_mode PROPERTIES FIXTURES_REQUIRED slack_sdk
-    ENVIRONMENT_MODIFICATION "SLACK_SDK=set:${slack_sdk}")

@@ -1,16 +1,11 @@
 """Buttons in Slack, Telegram and Pushover, with two global nodes and mock services. Slack's SDK signs the requests and validates the
 blocks."""
-import glob
 import json
 import os
-import sys
 import time
 import urllib.parse
 
 import pytest
-
-sys.path += glob.glob(os.path.join(os.environ["SLACK_SDK"], "lib/*/site-packages"))
-
 import loopback
 from button_world import CONTACTS, PATIENCE_S, SECRET, SITE, configuration, running, send
 from cluster import wait_for

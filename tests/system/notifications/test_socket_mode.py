@@ -1,18 +1,13 @@
 """Slack's Socket Mode, with three global nodes that reach a local Slack server over TLS, through a proxy."""
-import glob
 import json
 import os
 import re
 import ssl
 import struct
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-
-sys.path += glob.glob(os.path.join(os.environ["SLACK_SDK"], "lib/*/site-packages"))
-
 from button_world import CONTACTS, PATIENCE_S, SITE, configuration, running, send
 from cluster import wait_for
 from slack_sdk import WebClient

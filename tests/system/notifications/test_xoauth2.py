@@ -2,7 +2,6 @@
 
 Dovecot has fixed paths, so it runs in a mount namespace in which the unpacked packages are overlaid on /usr. Nothing is installed.
 """
-import glob
 import http.server
 import json
 import os
@@ -18,6 +17,7 @@ import urllib.parse
 from pathlib import Path
 
 import pytest
+from aiosmtpd.controller import Controller
 from cluster import free_port_base, wait_for
 from smtp_server import make_certificate
 
@@ -102,7 +102,7 @@ def layers():
     if subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
         pytest.skip("mount namespaces need root")
     folder = os.path.abspath(os.environ["FETCHED"])
-    for name in (*PACKAGES, "python3-aiosmtpd", "python3-public"):
+    for name in PACKAGES:
         subprocess.run(["bash", "-ec", '. deploy/lib/packages.sh; fetch_package "$1" "$2"', "fetch", name, folder], check=True, cwd=ROOT)
     if not os.path.exists(f"{folder}/dovecot-core/usr/share/dovecot/dovecot-sql.conf.ext"):
         pytest.skip("the configuration is written for Dovecot 2.3, which Debian 12 has")
@@ -118,12 +118,8 @@ def provider():
 
 
 @pytest.fixture
-def relay(layers, monkeypatch):
+def relay(layers):
     """The mail server behind Dovecot. It defers the first mail for later@example.org."""
-    for path in glob.glob(os.path.abspath(os.environ["FETCHED"]) + "/python3-*/usr/lib/python3/dist-packages"):
-        monkeypatch.syspath_prepend(path)
-    from aiosmtpd.controller import Controller
-
     class Handler:
         mails, deferred, port = queue.Queue(), False, free_port_base(2)
 

@@ -1,14 +1,11 @@
 """Calendars of who is on call, by an independent reader of the format: what stands there is what the API says."""
 import datetime
 import os
-import sys
 import urllib.parse
 import urllib.request
 
-from cluster import Cluster, free_port_base
-
-sys.path.append("/usr/lib/python3/dist-packages")  # Debian's python3-icalendar, whichever python3 runs this
 import icalendar
+from cluster import Cluster, free_port_base
 
 GLOBAL_YML = """\
 receivers:

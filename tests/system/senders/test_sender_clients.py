@@ -1,9 +1,9 @@
-"""Unmodified clients trigger and resolve alerts. $SDK_PYTHON is a Python that has the packages in requirements.txt."""
+"""Unmodified clients trigger and resolve alerts."""
 
 import json
-import os
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 from cluster import HOST, free_port_base, request, wait_for
@@ -28,7 +28,7 @@ def test_client_libraries_through_either_of_two_edges(tmp_path):
         for started in (first, second):
             started.wait_log("peer joined")
         for edges in ((first, second), (second, first)):
-            subprocess.run([os.environ["SDK_PYTHON"], Path(__file__).with_name("vendor_sdks.py"),
+            subprocess.run([sys.executable, Path(__file__).with_name("vendor_sdks.py"),
                             *(f"https://{HOST}:{e.port}" for e in edges), pki / "ca.pem", key("tool")],
                            check=True, timeout=PATIENCE_S, env={})
 
