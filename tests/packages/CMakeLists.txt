@@ -1,6 +1,6 @@
 # The tests with the lock install tocsin on minimal Debian systems, and only run with TOCSIN_LONG=1. The other tests check the installed
 # files, the security ratings of the systemd units, the files that the Ansible role renders and the archive build's checks.
-foreach(stem IN ITEMS installed units packages ansible ansible_months ansible_files takeover archives archive_checks latest_release)
+foreach(stem IN ITEMS installed units packages ansible ansible_months ansible_files takeover archives archive_checks latest_release toolchain)
     add_test(NAME system_${stem}
         COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_${stem}.py)
     set_tests_properties(system_${stem} PROPERTIES LABELS system TIMEOUT 7200 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")

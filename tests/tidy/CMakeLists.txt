@@ -1,6 +1,6 @@
 # Static checks of the source tree. tidy_can_fail runs the checks on deliberately broken sources to verify that each one detects
 # its problem.
-foreach(check IN ITEMS purity words unbuilt headers format metrics runbooks bugs scripts)
+foreach(check IN ITEMS purity words unbuilt headers embed metrics runbooks bugs scripts)
     add_test(NAME tidy_${check}
         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${check} --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
@@ -8,8 +8,10 @@ endforeach()
 add_test(NAME tidy_layers COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/layers.py --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})
 add_test(NAME tidy_layers_can_fail COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_layers.py)
 add_test(NAME tidy_shell COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint.py shell --source ${CMAKE_SOURCE_DIR})
+add_test(NAME tidy_format COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint.py format --source ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_lint_can_fail COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
-set_tests_properties(tidy_layers tidy_layers_can_fail tidy_shell tidy_lint_can_fail PROPERTIES LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
+set_tests_properties(tidy_layers tidy_layers_can_fail tidy_shell tidy_format tidy_lint_can_fail PROPERTIES
+    LABELS tidy TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
 add_test(NAME tidy_endpoints COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endpoints.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_oracle COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/oracle.py ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_decide COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/decide.py ${CMAKE_SOURCE_DIR})

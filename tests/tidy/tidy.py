@@ -171,7 +171,6 @@ SCRIPT_CHECKS = [
 EXEMPT = "tests/tidy/exempt.txt"
 # The oldest Python 3.x that a file must work with. The first matching prefix applies.
 PYTHON_MINOR_VERSIONS = [
-    ("deploy/ansible/roles/tocsin/library/tocsin_render.py", 11),  # It runs on the control machine, with Debian 12's ansible-core.
     (("deploy/ansible/", "deploy/device_alerts/", "deploy/tocsin-"), 9),  # These run on users' servers.
     ("", 15),
 ]

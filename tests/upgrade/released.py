@@ -86,10 +86,9 @@ def build(release: Release) -> int:
         archive = subprocess.run(["git", "archive", release.commit], cwd=ROOT, stdout=subprocess.PIPE, check=True)
         subprocess.run(["tar", "-x", "-C", release.source + ".new"], input=archive.stdout, check=True)
         os.rename(release.source + ".new", release.source)
-    # gcc 14 miscompiles an expression in the releases' simulation code, which then crashes.
-    compilers = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_CXX_COMPILER=clang++"] if subprocess.getoutput("cc -dumpversion") == "14" else []
     subprocess.run(["cmake", "-S", release.source, "-B", release.programs, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Debug", "-DBUILD_TESTING=OFF",
-                    "-DTOCSIN_WERROR=OFF", "-DCMAKE_C_FLAGS_DEBUG=-O0 -w", "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -w", *compilers,
+                    "-DTOCSIN_WERROR=OFF", "-DCMAKE_C_FLAGS_DEBUG=-O0 -w", "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -w",
+                    f"-DCMAKE_PROJECT_INCLUDE_BEFORE={os.path.abspath(ROOT)}/deploy/system_libraries.cmake",
                     "-DCMAKE_C_COMPILER_LAUNCHER=", "-DCMAKE_CXX_COMPILER_LAUNCHER="],
                    check=True, stdout=subprocess.DEVNULL)
     subprocess.run(["cmake", "--build", release.programs, "--target", *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
