@@ -103,8 +103,9 @@ class Postgres:
         """All of its processes, each of which is a session of its own."""
         assert self.process is not None
         self.process.send_signal(signal.SIGSTOP)  # so that there are no more of them
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED)
         children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
-        for pid in [self.process.pid, *map(int, children)]:
+        for pid in [*map(int, children), self.process.pid]:  # A child cannot disappear while its parent is stopped.
             os.kill(pid, signal.SIGKILL)
         self.process.wait()
         self.process = None
