@@ -6,7 +6,9 @@ add_custom_target(unit_tests)
 set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/environment.cmake)
 # tests/run runs the tests that need only CPU time at low priority, so they may have to wait for all other tests.
 set(TOCSIN_IDLE_TIMEOUT 4500)
+set(TOCSIN_VIRTUAL_CLOCK $<TARGET_FILE:skip_idle>) # Goes before a test's command.
 if("$ENV{TOCSIN_LONG}" STREQUAL "1")
+    set(TOCSIN_VIRTUAL_CLOCK "") # The long tier also tests the kernel's timers.
     set(TOCSIN_IDLE_TIMEOUT 86400)
 endif()
 
@@ -50,6 +52,9 @@ function(tocsin_unit_tests directory)
         if(CMAKE_BUILD_TYPE STREQUAL "Release")
             set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-O0;-g0;-U_FORTIFY_SOURCE")
             target_link_options(${target} PRIVATE LINKER:--strip-debug)
+        elseif(NOT "$ENV{TOCSIN_LONG}" STREQUAL "1" AND NOT source MATCHES "^unit/base/|/test_(violation_log|sequences)\\.c$")
+            # The sanitizers still check the libraries. The excepted tests contain inline code or depend on the sanitizers.
+            set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-O0;-fno-sanitize=all")
         endif()
         add_test(NAME ${target} COMMAND ${target})
         set_tests_properties(${target} PROPERTIES LABELS unit TIMEOUT ${TOCSIN_IDLE_TIMEOUT} PROCESSORS 2)
@@ -68,8 +73,9 @@ target_link_options(unit_global_io_test_postgres_export PRIVATE -Wl,--wrap=write
 tocsin_unit_tests(daemon daemon)
 tocsin_unit_tests(cli cli)
 
-foreach(kind IN ITEMS tidy scenario sim/gossip sim/attachments sim/hubs compat fuzz system packages upgrade docs)
-    if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt)
-        add_subdirectory(${kind})
-    endif()
+foreach(kind IN ITEMS tidy scenario sim/gossip sim/attachments sim/hubs compat system packages upgrade docs)
+    add_subdirectory(${kind})
 endforeach()
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+    add_subdirectory(fuzz)
+endif()

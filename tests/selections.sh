@@ -13,6 +13,8 @@ named() {
 # These tests use no real clock, so they can run while the others wait for timers. The timelines are sim_oracle_*.
 PURE_UNIT=$(named unit 'base_.*' 'core_.*' 'edge_.*' 'global_[^i].*' 'global_i[^o].*')
 OTHER_UNIT=$(named unit 'io_.*' 'global_io_.*' 'daemon_.*' 'cli_.*')
+# With sanitizers, these run only in the long tier.
+SLOW_UNIT=$(named unit global_cluster_sites_test_stream_eviction core_escalation_test_same_decision)
 QUICK_SIM="^scenario_|$(named sim 'oracle_.*' 'cuts_[0-9]+' verdicts)"
 
 # These tests run the programs.
@@ -30,7 +32,8 @@ SANITIZED=$(named system daemon life web followed_files identity pki_renew login
     backtest_comparison)
 SANITIZED+="|$(named compat events template_conformance gossip_records gossip_conformance)|$(named upgrade stores)"
 
-# These keep a processor busy, most of them with a browser or with many short commands. Only a few run at a time.
+# These keep a processor busy, most of them with a browser or with many short commands. Only a few run at a time, as do the
+# tests with the label `virtual`.
 BUSY=$(named system incident list frame web_teams schedule_views audit_and_reports digest_web edge_web many_alerts web_links web_login \
     web_proxy web_views login_view sso_browser daily_views editor_forms link_page personal_tasks postmortem profiles incident_subjects \
     tocsinctl tocsinctl_am terminal_tables check_config config_schema site_views manuals openapi permission_matrix injection receivers_limits \

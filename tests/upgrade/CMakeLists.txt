@@ -5,14 +5,19 @@ set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT ${TOCSIN_ID
                      PROCESSORS 4 COST 1000)
 
 function(tocsin_upgrade_test name file)
-    add_test(NAME upgrade_${name} COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${ARGN})
-    set_tests_properties(upgrade_${name} PROPERTIES LABELS upgrade TIMEOUT 3600 COST 600 FIXTURES_REQUIRED released
+    add_test(NAME upgrade_${name} COMMAND ${clock} python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${ARGN})
+    set_tests_properties(upgrade_${name} PROPERTIES LABELS "upgrade;virtual" TIMEOUT 3600 COST 600 FIXTURES_REQUIRED released
         ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 endfunction()
 
 add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_stores.py)
 set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 
+# These two have their own clock, from virtual_time.py.
+tocsin_upgrade_test(attachments test_attachments.py)
+tocsin_upgrade_test(hubs test_hubs.py)
+
+set(clock ${TOCSIN_VIRTUAL_CLOCK})
 tocsin_upgrade_test(offers test_offers.py)
 tocsin_upgrade_test(sharing test_sharing.py)
 tocsin_upgrade_test(downgrade test_downgrade.py)
@@ -24,8 +29,6 @@ tocsin_upgrade_test(status test_status.py)
 tocsin_upgrade_test(roster_steps test_roster_steps.py)
 tocsin_upgrade_test(permissions test_permissions.py)
 tocsin_upgrade_test(manual_incidents test_manual_incidents.py)
-tocsin_upgrade_test(attachments test_attachments.py)
-tocsin_upgrade_test(hubs test_hubs.py)
 # Most cases of test_digests.py wait for a lease to expire, so they are split into two tests that run in parallel.
 tocsin_upgrade_test(digests test_digests.py -k "not the_release_sends")
 tocsin_upgrade_test(digests_failover test_digests.py -k the_release_sends)

@@ -1,3 +1,4 @@
 # The history, its copy in PostgreSQL, and the reports and explanations that are built from it.
-tocsin_pytest(explain history history_copies hub_history postgres postgres_operations postmortem reports)
+tocsin_virtual_pytest(explain history hub_history reports)
+tocsin_pytest(history_copies postgres postgres_operations postmortem)
 set_tests_properties(system_reports PROPERTIES COST 500)

@@ -1,9 +1,9 @@
 /* A library for LD_PRELOAD that sets a program's wall clock CLOCK_SHIFT_SECONDS ahead. To step the
  * clock of a running program, change the binary `long` in the file CLOCK_SHIFT_FILE instead. */
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -27,7 +27,11 @@ __attribute__((constructor)) static void read_shift(void)
 
 int clock_gettime(clockid_t clock_id, struct timespec *tp)
 {
-    int rc = (int)syscall(SYS_clock_gettime, clock_id, tp);
+    static typeof(&clock_gettime) _Atomic next; /* It may be that of skip_idle_preload.c. */
+
+    if (next == nullptr)
+        next = (typeof(&clock_gettime))dlsym(RTLD_NEXT, "clock_gettime");
+    int rc = next(clock_id, tp);
 
     if (rc == 0 && clock_id == CLOCK_REALTIME)
         tp->tv_sec += *shift_s;

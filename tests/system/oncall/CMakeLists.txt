@@ -1,2 +1,3 @@
 # Schedules, absences, profiles and edits.
-tocsin_pytest(absences calendar ci_rollout departed_users editor_api editor_forms edits personal_tasks profiles recurring_windows)
+tocsin_virtual_pytest(calendar ci_rollout departed_users editor_api edits recurring_windows)
+tocsin_pytest(absences editor_forms personal_tasks profiles)

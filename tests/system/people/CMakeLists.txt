@@ -1,2 +1,2 @@
 # Adding, locking and offboarding people, and their passwords.
-tocsin_pytest(commands files hiring identities locks new_setups passwords)
+tocsin_virtual_pytest(commands files hiring identities locks new_setups passwords)
