@@ -17,19 +17,29 @@ ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the protocol's name for an el
 # Without a GPU emulator and without renderers for the browser's own interface, Chromium uses about a quarter less CPU time.
 LEAN = ["--disable-gpu", "--disable-software-rasterizer",
         "--disable-features=SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup"]
-missing = "" if shutil.which("chromedriver") and shutil.which("chromium") else "no chromium"
+# The same engine without the browser's windows and services, in fewer processes. It starts in a quarter of the CPU time.
+SHELL = "/usr/lib/chromium/chromium-headless-shell"
+SHELL_ARGS = ["--no-zygote", "--in-process-gpu", "--enable-features=NetworkServiceInProcess2"]
+missing = "" if shutil.which("chromedriver") and shutil.which("chromium") and os.path.exists(SHELL) else "no chromium"
 
 
 class Browser:
-    def __init__(self, folder: str, width: int = 360, height: int = 740) -> None:
+    def __init__(self, folder: str, width: int = 360, height: int = 740, complete: bool = False) -> None:
+        """Only the complete browser has password prompts. TOCSIN_LONG=1 always selects it."""
         self.log = os.path.join(folder, "chromedriver.log")
         self.url = f"http://127.0.0.1:{self.start()}"
-        options = {"args": ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking",
-                            "--disable-component-update", "--no-first-run", f"--user-data-dir={folder}/chromium",
-                            f"--window-size={max(width, 500)},{height}", *LEAN],
-                   "mobileEmulation": {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 1.0}}}
+        options: dict[str, Any] = {
+            "args": ["--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking", "--disable-component-update",
+                     "--no-first-run", f"--user-data-dir={folder}/chromium", f"--window-size={max(width, 500)},{height}", *LEAN],
+            "mobileEmulation": {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 1.0}}}
+        wanted: dict[str, object] = {"acceptInsecureCerts": True, "goog:chromeOptions": options}
+        if complete or os.environ.get("TOCSIN_LONG") == "1":
+            options["args"].append("--headless=new")
+        else:
+            wanted["browserName"], options["binary"] = "chrome-headless-shell", SHELL
+            options["args"] += SHELL_ARGS
         self.session = ""
-        made = self.ask("POST", "/session", {"capabilities": {"alwaysMatch": {"acceptInsecureCerts": True, "goog:chromeOptions": options}}})
+        made = self.ask("POST", "/session", {"capabilities": {"alwaysMatch": wanted}})
         self.session = f"/session/{made['sessionId']}"
 
     def start(self) -> int:
