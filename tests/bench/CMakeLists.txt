@@ -39,7 +39,7 @@ endif()
 
 # Checks that the cost of processing one alert does not grow with the amount of existing state. The test counts executed basic
 # blocks instead of measuring time, so gcc compiles a second copy of global_core with coverage tracing and without sanitizers.
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Release" AND "$ENV{TOCSIN_LONG}" STREQUAL "1")
     get_target_property(sources global_core SOURCES)
     add_library(global_core_counted STATIC ${sources})
     set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "-fno-sanitize=all;-fsanitize-coverage=trace-pc")

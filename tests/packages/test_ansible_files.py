@@ -90,6 +90,7 @@ def test_the_example_inventory_renders_valid_files(tmp_path):
     assert EDGE_HASH not in "".join(path.read_text() for path in (rendered / "global").iterdir())
 
 
+@pytest.mark.long
 def test_one_variable_makes_a_site_a_hub(tmp_path):
     inventory, rendered = yaml.safe_load((ANSIBLE / "inventory.yml").read_text()), tmp_path / ".rollout/next/files"
     inventory |= yaml.safe_load(blocks("hubs.md", "Use Ansible, Helm or init", "text")[0])
@@ -118,7 +119,7 @@ def paging_settings(settings, federation, routes):
 
 @pytest.mark.parametrize(("contact", "prefixes", "interval"), [
     ({"email": "alice@example.org", "smtp": "smtp.example.org:587"}, ["+1", 49], "1m15s"),
-    ({"webhook": "https://pager.example.org/"}, [], "5m"),
+    pytest.param({"webhook": "https://pager.example.org/"}, [], "5m", marks=pytest.mark.long),
 ], ids=["email", "webhook"])
 def test_the_role_and_init_generate_the_same_configuration(tmp_path, contact, prefixes, interval):
     (tmp_path / "inventory.yml").write_text(yaml.safe_dump({
@@ -186,6 +187,7 @@ def start_node(directory, host):
         return subprocess.Popen([Path(TOCSINCTL).with_name(binary), *flags], cwd=root / "etc/tocsin", stderr=log)
 
 
+@pytest.mark.long
 def test_encrypted_secrets_are_decrypted_and_the_deployment_is_healthy(tmp_path):
     network = f"127.{random.randrange(1, 255)}.{random.randrange(255)}"
     config, hosts, url = tmp_path / "config", [f"{network}.1", f"{network}.2"], f"http://{network}.3/s3cret\n"
@@ -272,6 +274,7 @@ def test_running_files_and_flags_are_adopted(tmp_path):
     assert status != 0 and "config/sites/fra1 have different versions of alertmanager.yml" in output
 
 
+@pytest.mark.long
 def test_a_misspelled_route_stops_the_rollout_unless_the_operator_overrides_that(tmp_path):
     shutil.copy(ANSIBLE / "inventory.yml", tmp_path)
     shutil.copy(ANSIBLE / "ansible.cfg", tmp_path)

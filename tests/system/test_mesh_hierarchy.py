@@ -6,7 +6,7 @@ import os
 from kill_run import GLOBALS, KillRun
 from seeds import choose_seed
 
-FAULTS = 100 if os.environ.get("TOCSIN_LONG") == "1" else 3
+FAULTS = 100 if os.environ.get("TOCSIN_LONG") == "1" else 2
 SITE = "fra1"
 SHORT_S, LONG_S = (0.2, 6), (32, 40)  # the second outlasts a lease, so that the other node pages
 LONG_CUTS = max(1, FAULTS // 12)

@@ -13,8 +13,9 @@ def use_release(fleet, edge, release):
         fleet.without_reports_for.add(edge)
 
 
-@pytest.mark.parametrize("label, old, new", [("site", "fra1/e1", "fra1/e2"), ("datacenter", "fra1/e2", "fra1/e1")])
-@pytest.mark.parametrize("window", WINDOWS, ids=str)
+@pytest.mark.parametrize("label, old, new", [pytest.param("site", "fra1/e1", "fra1/e2", marks=pytest.mark.long),
+                                             ("datacenter", "fra1/e2", "fra1/e1")])
+@pytest.mark.parametrize("window", [WINDOWS[0], *(pytest.param(window, marks=pytest.mark.long) for window in WINDOWS[1:])], ids=str)
 @pytest.mark.parametrize("old_is_first", [True, False], ids=["old_first", "new_first"])
 def test_a_window_mutes_exactly_the_matching_alerts(tmp_path, release, label, old, new, window, old_is_first):
     with HubFleet(str(tmp_path), label) as f:

@@ -75,6 +75,7 @@ def statuses(directory: Path, programs: str, release: Release) -> dict[tuple[str
     return found
 
 
+@pytest.mark.long
 def test_every_caller_gets_the_same_status_as_before(tmp_path: Path, release: Release) -> None:
     if release.version == "0.1.0":
         pytest.skip("this release has no standby and no team members")

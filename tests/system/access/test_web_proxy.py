@@ -228,7 +228,7 @@ fetch(url, {method: "POST", mode: "no-cors", credentials: "include", body}).then
 
 
 @pytest.mark.skipif(browser.missing != "", reason=browser.missing)
-@pytest.mark.parametrize("stripped", [False, True])
+@pytest.mark.parametrize("stripped", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_all_works_below_a_path(tmp_path: Path, stripped: bool) -> None:
     cluster = Behind(str(tmp_path), stripped)
     phone = browser.Browser(str(tmp_path))

@@ -120,9 +120,9 @@ def different_delays(v):
 
 
 def starts(v):
-    """Yields one time on each of 90 days. They are by day, by night, and shortly before and after each change of rule or shift."""
+    """Yields a time on every fourth of 90 days. They are by day, by night, and shortly before and after each change of rule or shift."""
     times = ["03:00", "08:22", "08:31", "08:52", "12:00", "17:45", "17:57", "18:01", "23:50"]
-    for day in range(1, 91):
+    for day in range(1, 91, 1 if os.environ.get("TOCSIN_LONG") == "1" else 4):
         date = (v.now + day * DAY).date()
         for time in times if os.environ.get("TOCSIN_LONG") == "1" else [times[day % len(times)]]:
             yield parse(f"{date}T{time}").replace(tzinfo=ZoneInfo(BERLIN)).astimezone(UTC)

@@ -170,6 +170,7 @@ def test_saving_again_drops_a_removed_receiver(w, screen):
     assert w.api("GET", f"edits/{POLICY}")["edit"]["state"] == "active"
 
 
+@pytest.mark.long
 def test_a_person_who_has_left_can_be_added_again(w, screen):
     w.save_edit(ROTATION, [weekly("dave", "bob", leaves={"dave": day(-20)})])
     screen.show(w, "schedules/storage")
@@ -267,6 +268,7 @@ def test_an_absence_can_last_until_the_handoff(w, screen):
     wait_for("a shorter absence", PATIENCE_S, lambda: shifts() not in ("", until_handoff))
 
 
+@pytest.mark.long
 def test_pages_follow_the_changes_after_a_failover_and_on_standby(w, screen):
     """This test stops the global nodes, so it comes last."""
     screen.show(w, "schedules/storage")

@@ -292,7 +292,7 @@ def inspect(screen, name, width):
     assert web_checks.accessibility(screen) + web_checks.layout(screen, width) == []
 
 
-@pytest.mark.parametrize("width", [360, 1280])
+@pytest.mark.parametrize("width", [360, pytest.param(1280, marks=pytest.mark.long)])
 def test_an_engineer_changes_a_number_and_the_rules(w, screen, width):
     show(w, screen, "carol", "home", width)
     tap(screen, "#edit-contacts")

@@ -12,7 +12,7 @@ import check_history
 from kill_run import GLOBALS, LATENCY_S, KillRun, Load, post, rfc3339
 from seeds import choose_seed
 
-BACKUPS, RESTORES = (200, 50) if os.environ.get("TOCSIN_LONG") == "1" else (15, 5)
+BACKUPS, RESTORES = (200, 50) if os.environ.get("TOCSIN_LONG") == "1" else (9, 3)
 REPEAT_S = 3          # a Prometheus repeats what fires, and for a while what has ended
 FIRES_ON_S = 240      # endsAt lies so far ahead
 # An edge that has lost rows may have granted duty to anybody: it waits for the end of a term of 30 s before it grants anew.

@@ -169,7 +169,8 @@ def test_every_action_with_a_login(world: World, screen: Browser) -> None:
     screen.until("Acknowledged by alice: on it")
 
 
-@pytest.mark.parametrize(("title", "action", "user"), [("BackupTooOld", "escalate", "mei"), ("CertificateExpiring", "responders", "ren")])
+@pytest.mark.parametrize(("title", "action", "user"), [("BackupTooOld", "escalate", "mei"),
+                                                       pytest.param("CertificateExpiring", "responders", "ren", marks=pytest.mark.long)])
 def test_a_request_raises_the_urgency(world: World, screen: Browser, title: str, action: str, user: str) -> None:
     world.fire("fra1", [critical(title, "index1", "search")])
     world.until_paged(title)

@@ -1,6 +1,7 @@
 """Checks every view and dialog in web_catalog.py for accessibility, layout and hostile values, and uses the main ones by keyboard."""
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import urllib.parse
@@ -66,12 +67,12 @@ def night(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Night]:
 
 
 def test_every_view_is_accessible_and_fits_the_screen(night: Night) -> None:
-    """The short form covers both sizes and both modes, and the long form covers all four combinations."""
+    """The short form checks every view on a phone in dark mode, and a sample on a desktop. The long form checks all combinations."""
     problems = list[str]()
     modes = [(PHONE, True), (DESKTOP, False), *([(DESKTOP, True), (PHONE, False)] if LONG else [])]
     for (width, height), dark in modes:
         night.screen.emulate(width, height, dark)
-        for view in views(night.world, variants=LONG):
+        for view in itertools.islice(views(night.world, variants=LONG), 0, None, 1 if LONG or dark else 4):
             night.visitor.visit(night.world.cluster.url(view.node), view)
             found = web_checks.accessibility(night.screen, LONG) + web_checks.layout(night.screen, width)
             if bool(error := web_checks.load_error(night.screen)) != view.name.startswith("error-"):
