@@ -1,6 +1,7 @@
 # Installs and downloads Debian packages. Sourced by deploy/quickstart, deploy/package, deploy/archive and tests/run.
 # Requires root or sudo only if a package is missing.
 
+# shellcheck disable=SC2034 # The scripts that source this file use it.
 BUILD_PACKAGES="binutils libc6-dev ninja-build pkg-config libevent-dev libjson-c-dev libyaml-dev libcurl4-openssl-dev
     libssl-dev libre2-dev libunistring-dev libsqlite3-dev liblz4-dev libpq-dev libcjose-dev uthash-dev libcrypt-dev zlib1g-dev
     libwslay-dev"

@@ -79,7 +79,8 @@ def test_a_password_is_forgotten(edge: Edge, phone: browser.Browser) -> None:
     assert phone.run("return document.getElementById('author').value") == "bob"
 
 
-@pytest.mark.parametrize(("view", "path"), [("status", "api/v2/status"), pytest.param("silences/new", "logout?check", marks=pytest.mark.long)])
+@pytest.mark.parametrize(("view", "path"), [("status", "api/v2/status"),
+                                            pytest.param("silences/new", "logout?check", marks=pytest.mark.long)])
 def test_a_logout_ends_a_running_refresh(edge: Edge, phone: browser.Browser, view: str, path: str) -> None:
     """A view that refreshes must not open the password prompt, and a form must not remove the login button."""
     phone.open(f"http://ann:secret@{HOST}:{edge.port}/#/{view}")

@@ -64,7 +64,7 @@ static char clock_setting[64];
 static thread_local struct {
     int fd;
     int64_t until_ns;
-} timer = {.until_ns = NEVER};
+} loop_timer = {.until_ns = NEVER};
 
 static int64_t to_ns(const struct timespec *t)
 {
@@ -107,11 +107,11 @@ int gettimeofday(struct timeval *restrict tv, void *restrict)
     return 0;
 }
 
-time_t time(time_t *ret)
+time_t time(time_t *timer)
 {
     time_t now = now_ns(CLOCK_REALTIME) / NS_PER_S;
 
-    return ret != nullptr ? *ret = now : now;
+    return timer != nullptr ? *timer = now : now;
 }
 
 static void update_timeout()
@@ -228,9 +228,9 @@ int timerfd_settime(int ufd, int flags, const struct itimerspec *utmr, struct it
 {
     if (flags != TFD_TIMER_ABSTIME)
         abort();
-    timer.fd = ufd;
-    timer.until_ns = to_ns(&utmr->it_value);
-    int64_t real_ns = timer.until_ns - skipped_ns();
+    loop_timer.fd = ufd;
+    loop_timer.until_ns = to_ns(&utmr->it_value);
+    int64_t real_ns = loop_timer.until_ns - skipped_ns();
     struct itimerspec real = {.it_value =
                                   from_ns(real_ns > 0 ? real_ns : 1)}; /* 0 would stop it. */
     return REAL(timerfd_settime)(ufd, flags, &real, otmr);
@@ -241,12 +241,12 @@ int epoll_wait(int epfd, struct epoll_event *events, int maxevents, int timeout)
     int64_t until_ns = timeout < 0 ? NEVER : now_ns(CLOCK_BOOTTIME) + timeout * NS_PER_MS;
 
     for (;;) {
-        if (timer.until_ns <= now_ns(CLOCK_BOOTTIME)) {
-            timerfd_settime(timer.fd, TFD_TIMER_ABSTIME,
+        if (loop_timer.until_ns <= now_ns(CLOCK_BOOTTIME)) {
+            timerfd_settime(loop_timer.fd, TFD_TIMER_ABSTIME,
                             &(struct itimerspec){.it_value.tv_nsec = 1}, nullptr);
-            timer.until_ns = NEVER;
+            loop_timer.until_ns = NEVER;
         }
-        int64_t first_ns = timer.until_ns < until_ns ? timer.until_ns : until_ns;
+        int64_t first_ns = loop_timer.until_ns < until_ns ? loop_timer.until_ns : until_ns;
         int n = WAIT(CLOCK_BOOTTIME, first_ns, false,
                      epoll_pwait2(epfd, events, maxevents, &current.timeout, nullptr));
 

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from browser import Browser
 
-
 # Measuring contrast takes most of axe's time. This script limits it to one element for each chain of tags, classes and states.
 SAMPLE_CONTRAST = """{
   const rule = axe._audit.rules.find(rule => rule.id === "color-contrast"), matches = rule.matches, seen = new Set();

@@ -5,8 +5,8 @@ import os
 import time
 import urllib.parse
 
-import pytest
 import loopback
+import pytest
 from button_world import CONTACTS, PATIENCE_S, SECRET, SITE, configuration, running, send
 from cluster import wait_for
 from slack_sdk.models.blocks import Block
