@@ -52,7 +52,7 @@ endfunction()
 # Registers the file test_<stem>.py as the test system_<stem>, for each given stem.
 function(tocsin_pytest)
     foreach(stem IN LISTS ARGN)
-        tocsin_virtual_pytest_part(${stem} ${stem})
+        tocsin_pytest_part(${stem} ${stem})
     endforeach()
 endfunction()
 

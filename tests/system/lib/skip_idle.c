@@ -24,7 +24,7 @@
 constexpr int64_t SKIP_MIN_NS = 50 * NS_PER_MS;
 /* Limits the speed, in case the processes wait for a timer of the kernel. */
 constexpr int64_t SKIP_MAX_NS = 200 * NS_PER_MS;
-constexpr int64_t PAUSE_MIN_NS = NS_PER_MS;
+constexpr int64_t PAUSE_MIN_NS = 2 * NS_PER_MS;
 constexpr int64_t PAUSE_MAX_NS = 32 * NS_PER_MS;
 constexpr int THREADS_MAX = 4096;
 
