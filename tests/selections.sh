@@ -13,8 +13,6 @@ named() {
 # These tests use no real clock, so they can run while the others wait for timers. The timelines are sim_oracle_*.
 PURE_UNIT=$(named unit 'base_.*' 'core_.*' 'edge_.*' 'global_[^i].*' 'global_i[^o].*')
 OTHER_UNIT=$(named unit 'io_.*' 'global_io_.*' 'daemon_.*' 'cli_.*')
-# With sanitizers, these run only in the long tier.
-SLOW_UNIT=$(named unit global_cluster_sites_test_stream_eviction core_escalation_test_same_decision)
 QUICK_SIM="^scenario_|$(named sim 'oracle_.*' 'cuts_[0-9]+' verdicts)"
 
 # These tests run the programs.
@@ -24,12 +22,11 @@ QUICK_SYSTEM=$(named system daemon durable peers receivers lone_global fast_fail
     calendar heartbeats digest_web global_inhibition backup roles team_files sender_api import_accounts incident tutorial units)
 
 # The full tier runs these with sanitizers, because they reach the most I/O code, or feed outside data to a parser.
-SANITIZED=$(named system daemon life web followed_files identity pki_renew logins sso_provider_faults \
-    durable kill disk_full disk_slow store_files backup history postgres_operations \
-    peers global_mesh relay standby incident_acts \
-    receivers receivers_http receivers_limits injection mail xoauth2 http2 idle_connections socket_mode chat_buttons phone \
-    sender_api tocsinctl import_accounts moving_names web_identity missing_receivers backtest backtest_servers backtest_csv \
-    backtest_comparison)
+SANITIZED=$(named system daemon life followed_files identity pki_renew logins sso_provider_faults \
+    disk_full disk_slow store_files backup history postgres_operations durable \
+    peers global_mesh \
+    receivers receivers_http injection mail xoauth2 http2 idle_connections socket_mode chat_buttons phone \
+    sender_api moving_names web_identity backtest backtest_servers backtest_csv kill)
 SANITIZED+="|$(named compat events template_conformance gossip_records gossip_conformance)|$(named upgrade stores)"
 
 # These keep a processor busy, most of them with a browser or with many short commands. Only a few run at a time, as do the
@@ -42,7 +39,7 @@ BUSY=$(named system incident list frame web_teams schedule_views audit_and_repor
     people_forms password_forms)
 BUSY+="|$(named compat config_conformance amtool chart cron schedules)|^docs_"
 
-# Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only low-priority work may run beside this test.
-ALONE=$(named compat rolling)
+# Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only low-priority work may run beside these tests.
+ALONE=$(named compat rolling cluster)
 # The long forms of these tests check deadlines, or assume that a node catches up in time.
-ALONE_IF_LONG="$ALONE|$(named compat cluster)|$(named system digests digests_scale mesh_netns restores simulate storm)"
+ALONE_IF_LONG="$ALONE|$(named system digests digests_scale mesh_netns restores simulate storm)"

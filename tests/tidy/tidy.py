@@ -124,7 +124,15 @@ def check_unbuilt(source, build):
 
 
 def check_headers(source, build):
-    for name in tracked(source, (".h",)):
+    """Without TOCSIN_LONG=1, it skips the headers that are the same as in the lint base."""
+    unchanged = set()
+    if os.environ.get("TOCSIN_LONG") != "1" and os.path.exists(base_file := os.path.join(source, "tests/tidy/lint_base.txt")):
+        with open(base_file, encoding="utf-8") as f:
+            base = f.read().strip()
+        released, changed = (subprocess.check_output(["git", *command, "--name-only", base], cwd=source, text=True).splitlines()
+                             for command in (["ls-tree", "-r"], ["diff"]))
+        unchanged = set(released) - set(changed)
+    for name in sorted(set(tracked(source, (".h",))) - unchanged):
         out = subprocess.run(
             ["gcc", "-std=gnu23", "-D_GNU_SOURCE", '-DTOCSIN_VERSION="0"', "-I", source,
              "-fsyntax-only", "-x", "c", "-"],

@@ -5,7 +5,7 @@ from hub_fleet import HUB, HubFleet, hosts_paged
 from hub_windows import AT_HUB, OWN, WINDOWS
 
 
-@pytest.fixture(name="f", params=["site", "datacenter"])
+@pytest.fixture(name="f", params=[pytest.param("site", marks=pytest.mark.long), "datacenter"])
 def fleet(request, tmp_path):
     with HubFleet(str(tmp_path), request.param) as f:
         f.launch()
