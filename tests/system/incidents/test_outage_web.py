@@ -93,6 +93,7 @@ def o(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Outage]:
         start(c, minutes_ago=0)
         open_incidents(c, {MIXED: "storage"} | ANSWERED)
         open_incidents(c, {CAUSE: "network"} | SYMPTOMS)
+        wait_for("the page whose link a test opens", PATIENCE_S, lambda: c.pages("Unreachable3"))  # An attachment would cancel it.
         made = Outage(c, screen)
         for title in ANSWERED:
             made.act("ack", title, comment="deleting old snapshots")
@@ -183,7 +184,7 @@ def test_only_take_back_ends_an_attachment(o: Outage) -> None:
 
 
 def test_the_link_in_a_page_says_that_an_answer_keeps_the_attachment(o: Outage) -> None:
-    url = wait_for("the page", PATIENCE_S, lambda: o.c.pages("Unreachable3"))[0]["body"]["tocsin"]["url"]
+    url = o.c.pages("Unreachable3")[0]["body"]["tocsin"]["url"]
     o.visitor.load(o.c.url("g1"), View("", url.split("#/")[1], user=""))
     o.screen.until("log in and press Take back", PATIENCE_S)
     assert o.texts("#takeback") == []

@@ -53,6 +53,8 @@ def test_the_alarm_advises_a_restore_and_the_restore_ends_it(world, share):
 
 
 def test_the_alarm_stays_until_a_user_resolves_it_and_a_later_loss_raises_it_again(world):
+    world.kill("g1", signal.SIGTERM)  # A new node may not have written a high-water mark for its first commits yet.
+    start(world)
     world.kill("g1")
     truncate(world, 0)
     start(world)
