@@ -43,6 +43,12 @@ start_filler() {
     is_filler[$1]=1
 }
 
+# after_job PID COMMAND…: Runs a command once the job with that process ID has ended.
+after_job() {
+    tail --follow --sleep-interval=0.2 --pid="$1" /dev/null
+    "${@:2}"
+}
+
 # await_jobs NAME…: Waits for the jobs and prints their output, without the tests that passed. Fails if any job failed.
 await_jobs() {
     local name status=0
@@ -70,4 +76,4 @@ rm -rf "$times"
 mkdir -p "$times"
 trap stop_jobs EXIT
 export started times
-export -f phase set_niceness at_low_priority
+export -f phase set_niceness at_low_priority after_job

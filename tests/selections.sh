@@ -32,11 +32,10 @@ SANITIZED+="|$(named compat events template_conformance gossip_records gossip_co
 # These keep a processor busy, most of them with a browser or with many short commands. Only a few run at a time, as do the
 # tests with the label `virtual`.
 BUSY=$(named system incident list frame web_teams schedule_views audit_and_reports digest_web edge_web many_alerts web_links web_login \
-    web_proxy web_views login_view sso_browser daily_views editor_forms link_page personal_tasks postmortem profiles incident_subjects \
-    tocsinctl tocsinctl_am terminal_tables check_config config_schema site_views manuals openapi permission_matrix injection receivers_limits \
-    storm digests_scale monitoring reports plan postgres import_schedules import_accounts ansible_files reassigned_silences \
-    backtest_html setup_and_people storm_views traps dead_switch outage_web alert_search hub_views hub_failover hub_windows \
-    people_forms password_forms)
+    web_proxy web_views login_view sso_browser daily_views editor_forms personal_tasks incident_subjects tocsinctl terminal_tables \
+    check_config config_schema site_views manuals digests_scale monitoring plan postgres import_schedules ansible_files \
+    reassigned_silences backtest_html storm_views traps outage_web alert_search hub_views hub_failover hub_windows people_forms \
+    password_forms)
 BUSY+="|$(named compat config_conformance amtool chart cron schedules)|^docs_"
 
 # Alertmanager repeats a notification if it gets no CPU time for its peer timeout, so only low-priority work may run beside these tests.
