@@ -6,8 +6,7 @@ from hub_fleet import HUB, HubFleet, summary
 NODES = ("g1", "g2", "g3")
 
 
-@pytest.mark.parametrize("at_hub", [pytest.param(["ams1"], marks=pytest.mark.long), ["ams1", "fra1", "lon1"]],
-                         ids=["other_site", "all_sites"])
+@pytest.mark.parametrize("at_hub", [["ams1"], ["ams1", "fra1", "lon1"]], ids=["other_site", "all_sites"])
 def test_an_acknowledged_incident_pages_no_one_without_the_paging_node_and_the_hub(tmp_path, at_hub):
     with HubFleet(str(tmp_path), "datacenter", NODES) as f:
         f.launch()
@@ -46,8 +45,7 @@ def test_after_one_team_answers_a_standby_page_only_the_other_team_is_paged(tmp_
         assert {i["team"]: i["state"] for i in f.open_incidents()} == {"ams1-ops": "acknowledged", "lon1-ops": "triggered"}
 
 
-@pytest.mark.parametrize("label, places", [pytest.param("site", ["ams1"], marks=pytest.mark.long), ("datacenter", ["ams1", "lon1"])],
-                         ids=["alone", "with_lon1"])
+@pytest.mark.parametrize("label, places", [("site", ["ams1"]), ("datacenter", ["ams1", "lon1"])], ids=["alone", "with_lon1"])
 def test_a_site_gets_its_own_edges_during_an_acknowledged_incident(tmp_path, label, places):
     with HubFleet(str(tmp_path), label, NODES[:2]) as f:
         def send_for(minutes, **places_by_site):
