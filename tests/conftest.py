@@ -1,4 +1,4 @@
-"""Defines the marker `long`, and reads the daemons' logs in the tests' temporary directories.
+"""Skips the tests with the marker `long`, and reads the daemons' logs in the tests' temporary directories.
 
 A test fails if a daemon has violated an invariant. The report of a failed test includes the logs, because other pytest processes soon
 delete its directory."""
@@ -12,10 +12,6 @@ LOGS_MAX, LINES_MAX = 8, 40
 BASE, READ_UP_TO = pytest.StashKey(), pytest.StashKey()
 # A daemon always logs its first violation, or aborts if it has sanitizers. Unlike its counter, the log survives a restart.
 VIOLATION = re.compile(rb"is in an inconsistent state|: Assertion `.*' failed")
-
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "long: runs only with TOCSIN_LONG=1")
 
 
 def pytest_runtest_setup(item):
