@@ -1,7 +1,8 @@
 """One edge and one global node whose databases are kept in stores/, so that the tests need not build the release that wrote them.
 
 usage: stored_site.py VERSION PROGRAMS
-Runs the programs of a release, and writes stores/VERSION.tar.xz. The archive has both data directories, and what the API returned.
+Runs the programs of a release, and writes stores/VERSION.tar.xz. The archive has both data directories, a backup of each, and what
+the API returned.
 """
 
 import json
@@ -112,12 +113,15 @@ def record(version: str, programs: str) -> None:
             c.start_all()
             populate(c, version)
             c.write("state.json", json.dumps(c.state(), indent=1))
+            backups = {data: f"{data}.tar" for data in DATA if version != "0.1.0"}
+            for data, backup in backups.items():
+                c.tocsinctl("backup", "make", c.path(backup), "--data", c.path(data))
             for name in "fra1/e1", "g1":
                 assert c.kill(name, signal.SIGTERM) == 0
         finally:
             c.close()
         with tarfile.open(STORES / f"{version}.tar.xz", "w:xz") as archive:
-            for name in *DATA, "state.json":  # A node creates its secret again, so the archive needs none.
+            for name in *DATA, *backups.values(), "state.json":  # A node creates its secret again, so the directories need none.
                 archive.add(os.path.join(folder, name), name, filter=lambda member: None if member.name.endswith(".key") else member)
 
 
