@@ -74,13 +74,17 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_link_options(tocsin_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()
 
-# Use a faster linker for debug builds and tests if one is installed. With hundreds of test executables, GNU ld would account for a third
-# of the build time.
+# Use a faster linker for debug builds and tests if one works. With hundreds of test executables, GNU ld would account for a third of the
+# build time. Debian 13's mold cannot read the linker scripts of GCC 16.
 if(NOT TOCSIN_FUZZ AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fuse-ld=")
-    find_program(linker NAMES ld.mold ld.gold NO_CACHE)
-    if(linker)
-        string(REGEX REPLACE ".*/ld\\." "-fuse-ld=" TOCSIN_FAST_LINKER ${linker})
-    endif()
+    include(CheckLinkerFlag)
+    foreach(linker IN ITEMS mold gold)
+        check_linker_flag(C -fuse-ld=${linker} TOCSIN_HAS_${linker})
+        if(TOCSIN_HAS_${linker})
+            set(TOCSIN_FAST_LINKER -fuse-ld=${linker})
+            break()
+        endif()
+    endforeach()
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
     add_link_options(${TOCSIN_FAST_LINKER})
