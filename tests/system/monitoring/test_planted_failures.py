@@ -46,8 +46,8 @@ def test_a_timeline_fails_if_the_simulator_crashes_at_its_end(tmp_path, lists_me
 def test_a_system_test_fails_if_a_daemon_logs_a_violated_invariant(tmp_path, scope, line, passes):
     shutil.copy(TESTS / "conftest.py", tmp_path)
     (tmp_path / "test_logging.py").write_text(LOGGING_TEST)
-    out = subprocess.run([sys.executable, "-m", "pytest", "--basetemp=inner"], cwd=tmp_path, capture_output=True, text=True, check=False,
-                         env=os.environ | {"SCOPE": scope, "LAST_LINE": line})
+    out = subprocess.run([sys.executable, "-m", "pytest", "--disable-plugin-autoload", "--basetemp=inner"], cwd=tmp_path,
+                         capture_output=True, text=True, check=False, env=os.environ | {"SCOPE": scope, "LAST_LINE": line})
     shutil.rmtree(tmp_path / "inner")  # Otherwise the log would fail this test too.
     assert (out.returncode == 0) == passes, out.stdout
     assert passes or f"g1.log: {line}" in out.stdout
