@@ -35,6 +35,7 @@ def test_an_answer_during_a_gap_of_a_flapping_alert_counts(c: OnePhone, node: st
     wait_for("the resolved notification", PATIENCE_S, lambda: c.pages("resolved"))
     c.fire("a")
     page, text = c.page(2), c.text(2)
+    c.wait_for_incident(node, state="triggered")  # Otherwise, the next wait could still see the first gap.
     c.fire("a", firing=False)
     c.wait_for_incident(node, state="resolved")
     if answer == "link":
