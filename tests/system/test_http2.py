@@ -1,5 +1,5 @@
 """HTTP/2 to a receiver, by the h2 library: agreed on by ALPN, several messages on one connection, an answer that is a stream's
-error, a server that says good-bye, redirects. The packages are fetched and unpacked into $FETCHED, nothing is installed."""
+error, a server that says good-bye, redirects."""
 import contextlib
 import json
 import queue
@@ -15,7 +15,6 @@ import pytest
 from cluster import wait_for
 from edge import Edge
 from smtp_server import make_certificate
-
 
 
 @pytest.fixture(scope="session")

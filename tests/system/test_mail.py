@@ -1,5 +1,5 @@
 """Mail of the real tocsin-edge to a real mail server (aiosmtpd): in the clear, by STARTTLS and by TLS from the first
-byte, with AUTH. The packages are fetched and unpacked into $FETCHED, nothing is installed."""
+byte, with AUTH."""
 import email
 import email.policy
 import json
