@@ -132,8 +132,8 @@ def test_closed_while_idle(tmp_path, how):
 
 
 class Held:
-    """Of a switch: what one host sends to another's port waits from `begin` to `release`. `caught`: data has been sent so many times;
-    `again`: a new connection has been begun."""
+    """Of a switch: what one host sends to another's port waits from `begin` to `release`. `caught`: data has been sent so many times,
+    or `again` is set; `again`: a new connection has been begun."""
 
     def __init__(self, switch, times):
         self.switch, self.pass_on, self.port, self.frames = switch, switch.forward, 0, []
@@ -149,10 +149,10 @@ class Held:
             if int.from_bytes(tcp[2:4], "big") == self.port:
                 self.frames.append((port, frame))
                 self.left -= size > 0
-                if self.left == 0:
-                    self.caught.set()
                 if tcp[13] & 2:
                     self.again.set()
+                if self.left == 0 or self.again.is_set():
+                    self.caught.set()
                 return
         self.pass_on(port, frame)
 
@@ -182,18 +182,25 @@ def test_a_close_that_crosses_with_a_message(tmp_path, how, times):
         with net.inside("site"):
             edge = Edge(tmp_path).ready()
             try:
-                for i in range(4):
+                crossings = 0
+                for i in range(12):
                     fire(edge, f"before {i}")
                     assert receiver.told.get(timeout=60) == f"before {i}"
                     settle(edge)
                     held.begin(receiver.port)
                     fire(edge, f"crossing {i}")
                     assert held.caught.wait(60)
-                    receiver.hang_up(how)
-                    assert held.again.wait(60)
+                    # The edge does not reuse a connection that was idle for 3 s. After such a stall, no close can cross.
+                    if not held.again.is_set():
+                        receiver.hang_up(how)
+                        assert held.again.wait(60)
+                        crossings += 1
                     held.release()
                     assert receiver.told.get(timeout=60) == f"crossing {i}"
                     settle(edge)
+                    if crossings == 4:
+                        break
+                assert crossings == 4
                 nothing_failed(edge)
                 assert receiver.told.empty()
             finally:
