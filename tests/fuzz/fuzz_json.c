@@ -117,35 +117,41 @@ static void check_same(const struct json_view *v, struct json_object *o)
         [json_type_double] = JSON_NUMBER, [json_type_int] = JSON_NUMBER,
         [json_type_object] = JSON_OBJECT, [json_type_array] = JSON_ARRAY,
         [json_type_string] = JSON_STRING};
-    int64_t number;
+    size_t n = 0;
 
-    assert((v != NULL ? v->kind : JSON_NULL) == kinds[json_object_get_type(o)]);
-    if (json_view_is(v, JSON_STRING))
+    assert(v->kind == kinds[json_object_get_type(o)]);
+    assert(json_view_is_integer(v) == (json_object_get_type(o) == json_type_int));
+    if (v->kind == JSON_STRING)
         assert(str_eq(v->text, json_str(o)) && v->text.p[v->text.n] == '\0');
-    if (json_view_is(v, JSON_BOOL))
+    if (v->kind == JSON_BOOL)
         assert(v->truth == json_object_get_boolean(o));
-    if (json_view_i64(v, &number))
-        assert(number == json_object_get_int64(o));
-    if (json_view_is(v, JSON_ARRAY))
+    if (json_view_is_integer(v)) {
+        assert(json_view_clamped_i64(v) == json_object_get_int64(o));
+        assert(json_view_clamped_u64(v) == json_object_get_uint64(o));
+    }
+    if (v->kind == JSON_ARRAY) {
         assert(v->n == json_object_array_length(o));
-    if (json_view_is(v, JSON_OBJECT))
-        assert(v->n >= (size_t)json_object_object_length(o));
-    JSON_VIEW_EACH (v, it) {
-        if (v->kind == JSON_ARRAY)
-            check_same(it, json_object_array_get_idx(o, (size_t)(it - v->v)));
-        else if (it == json_view_find(v, it->key) || json_view_find(v, it->key) == NULL)
-            check_same(json_view_find(v, it->key), json_object_object_get(o, it->key.p));
+        JSON_VIEW_EACH (v, it)
+            check_same(it, json_object_array_get_idx(o, n++));
+    }
+    if (v->kind == JSON_OBJECT) {
+        assert(v->n == (size_t)json_object_object_length(o));
+        json_object_object_foreach(o, key, value)
+        {
+            assert(str_eq_c(v->v[n].key, key) && json_view_member(v, str_from(key)) == &v->v[n]);
+            check_same(&v->v[n++], value);
+        }
     }
 }
 
-/* Checks that json_view_parse produces the same values and the same errors as json_parse. */
+/* Checks that a view with unique keys has the same members as json-c's tree, in the same order. */
 static void check_view(struct str text)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct err ours = {0}, theirs = {0};
     const struct json_view *v = NULL;
     struct json_object *o = NULL;
-    int r = json_view_parse(text, a, &v, &ours);
+    int r = json_view_parse_with(text, (struct json_opt){.unique_keys = true}, a, &v, &ours);
 
     assert(r == json_parse(text, (struct json_opt){0}, &o, &theirs));
     assert(strcmp(ours.text, theirs.text) == 0);

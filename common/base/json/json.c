@@ -1,24 +1,10 @@
 #include "common/base/json/json.h"
 
-#include "common/base/utf8.h"
-
 #include <assert.h>
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 
-/* Builds json-c objects using json_reader.h, and provides typed lookups in them.
- *
- * json-c's tokener is avoided because it takes three times as long (it copies each byte through two
- * buffers). Even in strict mode it also accepts control characters in strings, NaN, "1." and "-01",
- * silently repairs lone surrogates, and truncates keys at \u0000. */
-struct builder {
-    struct json_reader r;
-    struct buf keys; /* Stack of NUL-terminated keys whose values are still being parsed. */
-    size_t values_left;
-};
-
-static struct json_object *read_value(struct builder *b);
+static struct json_object *to_json_c(const struct json_view *v);
 
 static struct json_object *abort_if_null(struct json_object *o)
 {
@@ -27,161 +13,68 @@ static struct json_object *abort_if_null(struct json_object *o)
     return o;
 }
 
-static struct json_object *read_number(struct json_reader *r)
+static struct json_object *to_number(const struct json_view *v)
 {
-    struct json_object *o;
-    bool is_integer;
+    struct buf text CLEARED = BUF_EMPTY;
     int64_t i;
-    struct str text = json_reader_number(r, &is_integer);
 
-    if (r->fault != NULL)
-        return NULL;
-    if (is_integer && str_to_i64(text, &i))
+    if (json_view_i64(v, &i))
         return abort_if_null(json_object_new_int64(i));
-    buf_reset(&r->text); /* Fractions and very large numbers are rare, so let json-c parse them. */
-    buf_add_str(&r->text, text);
-    o = json_tokener_parse(r->text.p);
-    if (o == NULL)
-        json_reader_fail(r, "malformed number");
-    return o;
+    /* Fractions and very large numbers are rare, so let json-c parse them. */
+    buf_add_str(&text, v->text);
+    return json_tokener_parse(text.p);
 }
 
-static struct json_object *read_string(struct json_reader *r)
-{
-    struct str s = json_reader_str(r, NULL);
-
-    return r->fault == NULL ? abort_if_null(json_object_new_string_len(s.p, (int)s.n)) : NULL;
-}
-
-/* Returns o, or frees it and returns NULL if parsing has failed. */
-static struct json_object *discard_on_error(const struct builder *b, struct json_object *o)
-{
-    if (b->r.fault == NULL)
-        return o;
-    json_object_put(o);
-    return NULL;
-}
-
-static struct json_object *read_array(struct builder *b)
+static struct json_object *to_array(const struct json_view *v)
 {
     struct json_object *array = abort_if_null(json_object_new_array_ext(4));
 
-    json_reader_open(&b->r);
-    while (json_reader_more(&b->r)) {
-        struct json_object *v = read_value(b);
-
-        if (b->r.fault == NULL && json_object_array_add(array, v) != 0)
+    JSON_VIEW_EACH (v, it) {
+        if (json_object_array_add(array, to_json_c(it)) != 0)
             abort();
     }
-    return discard_on_error(b, array);
+    return array;
 }
 
-static struct json_object *read_object(struct builder *b)
+static struct json_object *to_object(const struct json_view *v)
 {
     struct json_object *object = abort_if_null(json_object_new_object());
-    struct str key;
 
-    json_reader_open(&b->r);
-    while (json_reader_key(&b->r, &key)) {
-        size_t offset = b->keys.n;
-        struct json_object *v;
-
-        buf_add_str(&b->keys, key);
-        buf_add_char(&b->keys, '\0');
-        v = read_value(b);
-        if (b->r.fault == NULL && json_object_object_add_ex(object, b->keys.p + offset, v, 0) != 0)
+    JSON_VIEW_EACH (v, it) {
+        if (json_object_object_add_ex(object, it->key.p, to_json_c(it), 0) != 0)
             abort();
-        b->keys.n = offset;
     }
-    return discard_on_error(b, object);
+    return object;
 }
 
-/* Parses the next value. Returns NULL both for a JSON null and on error. */
-static struct json_object *read_value(struct builder *b)
+static struct json_object *to_json_c(const struct json_view *v)
 {
-    bool boolean;
-
-    if (b->values_left == 0) {
-        json_reader_fail(&b->r, "too many values");
-        return NULL;
-    }
-    b->values_left--;
-    switch (json_reader_kind(&b->r)) {
+    switch (v != NULL ? v->kind : JSON_NULL) {
     case JSON_STRING:
-        return read_string(&b->r);
+        return abort_if_null(json_object_new_string_len(v->text.p, (int)v->text.n));
     case JSON_OBJECT:
-        return read_object(b);
+        return to_object(v);
     case JSON_ARRAY:
-        return read_array(b);
+        return to_array(v);
     case JSON_BOOL:
-        boolean = json_reader_bool(&b->r);
-        return b->r.fault == NULL ? abort_if_null(json_object_new_boolean(boolean)) : NULL;
+        return abort_if_null(json_object_new_boolean(v->truth));
     case JSON_NUMBER:
-        return read_number(&b->r);
+        return to_number(v);
     case JSON_NULL:
-        json_reader_skip(&b->r);
-        break;
     case JSON_END:
         break;
     }
     return NULL;
 }
 
-int json_fault(const struct json_reader *r, const char *text, struct err *err)
-{
-    return err_set(err, r->fault == json_too_deep ? -E2BIG : -EINVAL,
-                   "invalid JSON at byte %zu: %s", (size_t)(r->at - text), r->fault);
-}
-
-int json_check_text(struct str text, struct err *err)
-{
-    size_t valid;
-
-    if (text.n > INT_MAX / 3)
-        return err_set(err, -EFBIG, "the JSON document is too large (%zu bytes)", text.n);
-    valid = utf8_valid_run(text);
-    return valid == text.n
-               ? 0
-               : err_set(err, -EILSEQ, "invalid JSON at byte %zu: invalid UTF-8", valid);
-}
-
-static int parse_document(struct str text, struct json_opt opt, struct json_object **ret,
-                          struct err *err)
-{
-    struct json_object *o;
-    struct builder b = {.values_left = opt.values_max > 0 ? opt.values_max : SIZE_MAX};
-    struct json_reader *r = &b.r;
-
-    json_reader_init(r, text, opt.repair_utf8);
-    buf_init(&b.keys, text.n + JSON_DEPTH_MAX);
-    o = read_value(&b);
-    if (r->fault == NULL && !opt.ignore_trailing && json_reader_has_more(r)) {
-        json_object_put(o);
-        json_reader_fail(r, "unexpected data after the top-level value");
-    }
-    json_reader_clear(r);
-    buf_clear(&b.keys);
-    if (r->fault != NULL)
-        return json_fault(r, text.p, err);
-    *ret = o;
-    return 0;
-}
-
 int json_parse(struct str text, struct json_opt opt, struct json_object **ret, struct err *err)
 {
-    struct buf repaired;
-    int r = json_check_text(text, opt.repair_utf8 ? NULL : err);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *v = NULL;
+    int r = json_view_parse_with(text, opt, scratch, &v, err);
 
     if (r == 0)
-        return parse_document(text, opt, ret, err);
-    if (!opt.repair_utf8)
-        return r;
-    if (r != -EILSEQ)
-        return json_check_text(text, err);
-    buf_init(&repaired, 3 * text.n);
-    utf8_add_repaired(&repaired, text);
-    r = parse_document(buf_str(&repaired), opt, ret, err);
-    buf_clear(&repaired);
+        *ret = to_json_c(v);
     return r;
 }
 
@@ -198,6 +91,62 @@ int json_parse_object(struct str text, struct json_object **ret, struct err *err
     }
     *ret = o;
     return 0;
+}
+
+/* ---- Conversions of a json_view ---- */
+
+static struct str format(const struct json_view *v, int flags, struct arena *a)
+{
+    struct json_object *o = to_json_c(v);
+    struct str text = arena_str(a, str_from(json_object_to_json_string_ext(o, flags)));
+
+    json_object_put(o);
+    return text;
+}
+
+struct str json_view_format(const struct json_view *v, struct arena *a)
+{
+    return format(v, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE, a);
+}
+
+struct str json_view_format_escaped(const struct json_view *v, struct arena *a)
+{
+    return format(v, JSON_C_TO_STRING_PLAIN, a);
+}
+
+double json_view_double(const struct json_view *v)
+{
+    struct json_object *o = json_view_is(v, JSON_NUMBER) ? to_number(v) : NULL;
+    double d = json_object_get_double(o);
+
+    json_object_put(o);
+    return d;
+}
+
+int64_t json_view_clamped_i64(const struct json_view *v)
+{
+    int64_t i;
+
+    if (json_view_i64(v, &i))
+        return i;
+    double d = json_view_double(v);
+
+    if (d >= 0x1p63)
+        return INT64_MAX;
+    return d > -0x1p63 ? (int64_t)d : INT64_MIN;
+}
+
+uint64_t json_view_clamped_u64(const struct json_view *v)
+{
+    uint64_t u;
+
+    if (json_view_u64(v, &u))
+        return u;
+    double d = json_view_double(v);
+
+    if (d >= 0x1p64)
+        return UINT64_MAX;
+    return d > 0 ? (uint64_t)d : 0;
 }
 
 /* ---- Lookups ---- */

@@ -1,44 +1,34 @@
-/* JSON parsing and writing.
- *
- * The parser builds json-c objects. It is strict: it validates UTF-8, limits the nesting depth and
- * consumes the whole input. It uses json_reader.h because json-c's parser is slower and accepts
- * invalid JSON even in strict mode. The writer streams its output into a buffer. */
+/* Mutable JSON trees, which are json-c objects, and a writer that streams its output into a buffer.
+ * To read JSON without changing it, use json_arena_tree.h. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/base/json/json_reader.h"
+#include "common/base/json/json_arena_tree.h"
 #include "common/base/kv.h"
 
 #include <json-c/json.h>
 
-struct json_opt {
-    /* Replace invalid UTF-8 and lone surrogates with U+FFFD, as Go does, instead of failing. */
-    bool repair_utf8;
-    bool ignore_trailing; /* Ignore data after the first value, as Alertmanager's API does. */
-    /* Maximum number of values at all levels, or 0 for no limit. An empty object takes about 800
-     * bytes of memory, so the length of the text is no sufficient limit. */
-    size_t values_max;
-};
-
-/* Parses JSON strictly according to RFC 8259, except that \u0000 in a key is an error because
- * json-c's keys are NUL-terminated. If a key is repeated, the last value wins. Returns -E2BIG if
- * the nesting is too deep, -EILSEQ for invalid UTF-8, -EFBIG if the input is too long, and -EINVAL
- * for any other error.
- *
- * The caller releases *ret with json_object_put. For a JSON null, the result is 0 and *ret is
- * NULL. */
+/* Parses JSON as json_view_parse_with does, and builds json-c objects. If a key is repeated, the
+ * last value wins. The caller releases *ret with json_object_put. For a JSON null, the result is 0
+ * and *ret is NULL. */
 MUST_CHECK int json_parse(struct str text, struct json_opt opt, struct json_object **ret,
                           struct err *err);
 MUST_CHECK int json_parse_object(struct str text, struct json_object **ret, struct err *err);
 /* Returns the value as compact, NUL-terminated JSON text, which the value owns. */
 struct str json_plain_text(struct json_object *o);
 
-/* These functions let other parsers report the same errors as json_parse. json_check_text validates
- * the length and encoding before parsing, and json_fault converts a reader's fault to an error. */
-MUST_CHECK int json_check_text(struct str text, struct err *err);
-MUST_CHECK int json_fault(const struct json_reader *r, const char *text, struct err *err);
+/* Returns v as compact, NUL-terminated JSON text. NULL gives "null". */
+struct str json_view_format(const struct json_view *v, struct arena *a);
+/* Works like json_view_format, but writes "/" as "\/". */
+struct str json_view_format_escaped(const struct json_view *v, struct arena *a);
+
+/* These functions convert any number. They clamp a number that is out of range, and return 0 if v
+ * is not a number. The conversions to integers drop a fraction. */
+double json_view_double(const struct json_view *v);
+int64_t json_view_clamped_i64(const struct json_view *v);
+uint64_t json_view_clamped_u64(const struct json_view *v);
 
 /* Looks up a key, ignoring ASCII case. An exact match takes precedence, and otherwise the last
  * match wins. Returns a borrowed value, or NULL if the key is missing, its value is null, or o is

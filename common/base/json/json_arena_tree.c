@@ -1,9 +1,10 @@
 #include "common/base/json/json_arena_tree.h"
 
 #include "common/base/bytes.h"
-#include "common/base/json/json.h"
+#include "common/base/utf8.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 
 #define STACK_INLINE_MAX 128
@@ -16,6 +17,8 @@ struct builder {
     char *copy; /* Copy of the input, in which strings are decoded in place. */
     struct json_view *stack, inline_stack[STACK_INLINE_MAX];
     size_t n, cap;
+    size_t values_left;
+    bool unique_keys;
 };
 
 static uint16_t key_tag(struct str key)
@@ -47,6 +50,40 @@ static void push(struct builder *b, const struct json_view *v)
     b->stack[b->n++] = *v;
 }
 
+static int by_key_and_position(const void *a, const void *b)
+{
+    const struct json_view *x = *(struct json_view *const *)a, *y = *(struct json_view *const *)b;
+    int order = str_cmp(x->key, y->key);
+
+    return order != 0 ? order : (x > y) - (x < y);
+}
+
+/* Moves the last value of each repeated key to the key's first position, and removes the other
+ * members with that key. Returns the number of remaining members. */
+static size_t merge_repeated_keys(struct json_view *v, size_t n)
+{
+    struct json_view **sorted = xcalloc(n, sizeof(struct json_view *));
+    size_t kept = 0;
+
+    for (size_t i = 0; i < n; i++)
+        sorted[i] = &v[i];
+    qsort(sorted, n, sizeof(struct json_view *), by_key_and_position);
+    for (size_t first = 0, i = 1; i < n; i++) {
+        if (str_eq(sorted[i]->key, sorted[first]->key)) {
+            *sorted[first] = *sorted[i];
+            sorted[i]->kind = JSON_END;
+        } else {
+            first = i;
+        }
+    }
+    free(sorted);
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].kind != JSON_END)
+            v[kept++] = v[i];
+    }
+    return kept;
+}
+
 static void read_value(struct builder *b, struct json_view *ret);
 
 static void read_elements(struct builder *b, struct json_view *ret)
@@ -68,6 +105,8 @@ static void read_elements(struct builder *b, struct json_view *ret)
         push(b, &v);
     }
     ret->n = b->n - from;
+    if (b->unique_keys && ret->kind == JSON_OBJECT && ret->n > 1)
+        ret->n = merge_repeated_keys(b->stack + from, ret->n);
     ret->v = memcpy(arena_alloc_raw(b->arena, ret->n * sizeof(*ret)), b->stack + from,
                     ret->n * sizeof(*ret));
     b->n = from;
@@ -77,6 +116,10 @@ static void read_value(struct builder *b, struct json_view *ret)
 {
     const char *at;
 
+    if (b->values_left == 0)
+        json_reader_fail(&b->r, "too many values");
+    else
+        b->values_left--;
     ret->kind = json_reader_kind(&b->r);
     switch (ret->kind) {
     case JSON_STRING:
@@ -103,38 +146,75 @@ static void read_value(struct builder *b, struct json_view *ret)
     }
 }
 
-int json_view_parse(struct str text, struct arena *a, const struct json_view **ret, struct err *err)
+int json_check_text(struct str text, struct err *err)
+{
+    size_t valid;
+
+    if (text.n > INT_MAX / 3)
+        return err_set(err, -EFBIG, "the JSON document is too large (%zu bytes)", text.n);
+    valid = utf8_valid_run(text);
+    return valid == text.n
+               ? 0
+               : err_set(err, -EILSEQ, "invalid JSON at byte %zu: invalid UTF-8", valid);
+}
+
+static int parse_document(struct str text, struct json_opt opt, struct arena *a,
+                          const struct json_view **ret, struct err *err)
 {
     struct json_view *root = ARENA_ARRAY(a, struct json_view, 1);
     struct builder b;
-    int r = json_check_text(text, err);
 
-    if (r < 0)
-        return r;
     b.arena = a;
     b.copy = arena_alloc_raw(a, text.n);
     b.stack = b.inline_stack;
     b.n = 0;
     b.cap = STACK_INLINE_MAX;
+    b.values_left = opt.values_max > 0 ? opt.values_max : SIZE_MAX;
+    b.unique_keys = opt.unique_keys;
     (void)bytes_put(b.copy, text);
-    json_reader_init(&b.r, (struct str){b.copy, text.n}, false);
+    json_reader_init(&b.r, (struct str){b.copy, text.n}, opt.repair_utf8);
     read_value(&b, root);
-    if (b.r.fault == NULL && json_reader_has_more(&b.r))
+    if (b.r.fault == NULL && !opt.ignore_trailing && json_reader_has_more(&b.r))
         json_reader_fail(&b.r, "unexpected data after the top-level value");
     json_reader_clear(&b.r);
     if (b.stack != b.inline_stack)
         free(b.stack);
     if (b.r.fault != NULL)
-        return json_fault(&b.r, b.copy, err);
+        return err_set(err, b.r.fault == json_too_deep ? -E2BIG : -EINVAL,
+                       "invalid JSON at byte %zu: %s", (size_t)(b.r.at - b.copy), b.r.fault);
     *ret = root;
     return 0;
 }
 
-int json_view_parse_object(struct str text, struct arena *a, const struct json_view **ret,
-                           struct err *err)
+int json_view_parse_with(struct str text, struct json_opt opt, struct arena *a,
+                         const struct json_view **ret, struct err *err)
+{
+    struct buf repaired;
+    int r = json_check_text(text, opt.repair_utf8 ? NULL : err);
+
+    if (r == 0)
+        return parse_document(text, opt, a, ret, err);
+    if (!opt.repair_utf8)
+        return r;
+    if (r != -EILSEQ)
+        return json_check_text(text, err);
+    buf_init(&repaired, 3 * text.n);
+    utf8_add_repaired(&repaired, text);
+    r = parse_document(buf_str(&repaired), opt, a, ret, err);
+    buf_clear(&repaired);
+    return r;
+}
+
+int json_view_parse(struct str text, struct arena *a, const struct json_view **ret, struct err *err)
+{
+    return json_view_parse_with(text, (struct json_opt){0}, a, ret, err);
+}
+
+static int parse_object(struct str text, struct json_opt opt, struct arena *a,
+                        const struct json_view **ret, struct err *err)
 {
     const struct json_view *v = NULL;
-    int r = json_view_parse(text, a, &v, err);
+    int r = json_view_parse_with(text, opt, a, &v, err);
 
     if (r < 0)
         return r;
@@ -144,7 +224,19 @@ int json_view_parse_object(struct str text, struct arena *a, const struct json_v
     return 0;
 }
 
-const struct json_view *json_view_find(const struct json_view *o, struct str name)
+int json_view_parse_object(struct str text, struct arena *a, const struct json_view **ret,
+                           struct err *err)
+{
+    return parse_object(text, (struct json_opt){0}, a, ret, err);
+}
+
+int json_view_parse_unique(struct str text, struct arena *a, const struct json_view **ret,
+                           struct err *err)
+{
+    return parse_object(text, (struct json_opt){.unique_keys = true}, a, ret, err);
+}
+
+static inline const struct json_view *last_member(const struct json_view *o, struct str name)
 {
     uint16_t tag = key_tag(name);
 
@@ -153,9 +245,33 @@ const struct json_view *json_view_find(const struct json_view *o, struct str nam
     for (const struct json_view *v = o->v + o->n; v > o->v;) {
         v--;
         if (v->tag == tag && bytes_eq_str(v->key, name))
-            return v->kind != JSON_NULL ? v : NULL;
+            return v;
     }
     return NULL;
+}
+
+const struct json_view *json_view_member(const struct json_view *o, struct str name)
+{
+    return last_member(o, name);
+}
+
+const struct json_view *json_view_find(const struct json_view *o, struct str name)
+{
+    return json_view_nonnull(last_member(o, name));
+}
+
+const struct json_view *json_view_find_nocase(const struct json_view *o, const char *name)
+{
+    struct str key = str_from(name);
+    const struct json_view *found = last_member(o, key);
+
+    if (found == NULL && json_view_is(o, JSON_OBJECT)) {
+        JSON_VIEW_EACH (o, it) {
+            if (str_eq_nocase(it->key, key))
+                found = it;
+        }
+    }
+    return json_view_nonnull(found);
 }
 
 bool json_view_i64(const struct json_view *v, int64_t *ret)

@@ -1,5 +1,5 @@
 /* A pull parser that reads JSON one value at a time without building objects. It is meant for large
- * bodies with a known structure. json.h is built on this reader, so both accept the same syntax.
+ * bodies with a known structure. The trees are built with it, so all accept the same syntax.
  *
  * The reader records its first error in `fault` and then stops consuming input. From then on
  * json_reader_kind returns JSON_END, json_reader_more and json_reader_key return false, and strings
