@@ -1,5 +1,6 @@
 #include "global/core/global.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/json/json_output.h"
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
@@ -121,18 +122,19 @@ static void on_edits_changed(struct global *g, bool is_recent, struct out *out);
 
 static bool restore_meta(struct global *g, const struct row_op *row)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct str uuid = STR_EMPTY;
     bool ok = true;
 
     if (str_starts(row->key, STR(EDIT_ROW_PREFIX)))
         return edit_table_restore(g, row->value);
-    if (json_parse_object(row->value, &o, NULL) < 0)
+    if (json_view_parse_object(row->value, scratch, &o, NULL) < 0)
         return false;
     if (str_eq_c(row->key, "directives")) {
         ok = mirrors_restore_counters(g, o);
     } else if (str_eq_c(row->key, "node")) {
-        ok = json_get_str(o, "uuid", &uuid, NULL) == 0 && uuid.n == sizeof(g->uuid) - 1;
+        ok = JSON_GET(o, NULL, INTO("uuid", &uuid)) == 0 && uuid.n == sizeof(g->uuid) - 1;
         if (ok)
             memcpy(g->uuid, uuid.p, uuid.n);
     } else if (str_eq_c(row->key, "clock")) {
@@ -162,7 +164,6 @@ static bool restore_meta(struct global *g, const struct row_op *row)
     } else if (str_starts(row->key, STR(OUTAGE_ROW_PREFIX))) {
         ok = outages_restore(outboxes_outages(g), row, node_now(g));
     }
-    json_object_put(o);
     return ok;
 }
 

@@ -93,11 +93,10 @@ static void add_without_nul(struct buf *b, struct str line)
 
 static bool is_object(struct str line)
 {
-    struct json_object *o = NULL;
-    bool valid = json_parse_object(line, &o, NULL) == 0 && o != NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
 
-    json_object_put(o);
-    return valid;
+    return json_view_parse_object(line, scratch, &o, NULL) == 0;
 }
 
 /* Appends one history line. If the line is not a JSON object, or `as_text` is set because

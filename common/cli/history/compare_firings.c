@@ -3,9 +3,9 @@
 #include "common/cli/history/alert_identity.h"
 #include "common/cli/history/compare.h"
 #include "common/cli/history/history_nodes.h"
+#include "common/cli/lib/json_labels.h"
 #include "common/core/config/am_config.h"
 #include "common/core/integrations/integration.h"
-#include "common/core/model/labels_json.h"
 #include "common/core/model/site_label.h"
 
 /* An alert that returns within this time is compared as one firing, because neither a receiver nor
@@ -18,7 +18,7 @@ static struct labels labels_of(const struct comparison *c, uint64_t fp, struct a
     struct json_object *o = am_object_of(c->events->labels, arena_fmt(a, "%016lx", fp).p);
     struct labels labels;
 
-    return o != NULL && labels_read_json(o, a, &labels, NULL) == 0 ? labels : (struct labels){0};
+    return o != NULL && labels_read_json(o, a, &labels) ? labels : (struct labels){0};
 }
 
 /* ---- The edges ---- */

@@ -3,8 +3,8 @@
 #include "common/base/vec.h"
 #include "common/cli/history/alert_identity.h"
 #include "common/cli/history/history_text.h"
+#include "common/cli/lib/json_labels.h"
 #include "common/core/config/am_config.h"
-#include "common/core/model/labels_json.h"
 #include "common/core/mute/global_silence_copy.h"
 
 /* Time within which all edges of a site are expected to receive an alert. */
@@ -28,7 +28,7 @@ bool explain_labels_of(const struct explain_context *s, struct str fp, struct la
 
     return fp.n > 0 &&
            json_object_object_get_ex(s->history->alerts, arena_str(s->arena, fp).p, &o) &&
-           labels_read_json(o, s->arena, ret, NULL) == 0;
+           labels_read_json(o, s->arena, ret);
 }
 
 struct json_object *explain_get_silence(const struct explain_context *s, struct str id,

@@ -3,8 +3,8 @@
  * fingerprint. The edge's inhibition rules therefore provide the matchers for the search. */
 #include "common/base/vec.h"
 #include "common/cli/history/explain_facts.h"
+#include "common/cli/lib/json_labels.h"
 #include "common/core/config/am_config.h"
-#include "common/core/model/labels_json.h"
 
 #define READ_MAX 1000
 #define LINES_MAX 10 /* Maximum number of inhibitions to look up for one alert, newest first. */
@@ -42,7 +42,7 @@ static struct json_object *find_labels(struct json_object *alerts, struct str fp
         struct labels l = {0};
 
         if (str_eq_c(fp, key) ||
-            (labels_read_json(labels, a, &l, NULL) == 0 &&
+            (labels_read_json(labels, a, &l) &&
              labels_fingerprint(labels_with(a, l, STR("site"), STR_EMPTY)) == wanted))
             return labels;
     }

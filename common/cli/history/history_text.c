@@ -3,7 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/lib/am_client.h"
-#include "common/core/model/labels_json.h"
+#include "common/cli/lib/json_labels.h"
 #include "common/core/mute/global_silence_copy.h"
 #include "edge/core/alerts/forward_waits.h"
 
@@ -50,7 +50,7 @@ void history_add_alert(struct buf *b, struct str fp, struct json_object *alerts,
     struct json_object *o = am_object_of(alerts, arena_str(a, fp).p);
     struct labels l = {0};
 
-    if (o != NULL && labels_read_json(o, a, &l, NULL) == 0)
+    if (o != NULL && labels_read_json(o, a, &l))
         history_add_labels(b, l);
     else
         buf_add_fmt(b, "alert " STR_FMT, STR_ARG(fp));

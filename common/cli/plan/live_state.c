@@ -5,8 +5,8 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/lib/am_client.h"
+#include "common/cli/lib/json_labels.h"
 #include "common/cli/lib/time_args.h"
-#include "common/core/model/labels_json.h"
 #include "common/core/model/matcher_contradictions.h"
 #include "global/core/incidents/record/incident.h"
 #include "global/core/incidents/record/system_alert.h"
@@ -100,8 +100,7 @@ int live_compare_absences(const struct cli_http *h, const struct comparison *c, 
 
 static bool read_labels(struct json_object *o, const char *key, struct arena *a, struct labels *ret)
 {
-    return am_object_of(o, key) != NULL &&
-           labels_read_json(am_object_of(o, key), a, ret, NULL) == 0;
+    return am_object_of(o, key) != NULL && labels_read_json(am_object_of(o, key), a, ret);
 }
 
 /* Returns the team that owns the incident after a reload, by the rules of incident_expected_owner.

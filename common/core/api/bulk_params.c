@@ -8,13 +8,13 @@
 #include <errno.h>
 
 static const struct restricting_field restricting[] = {
-    {"dry_run", json_type_boolean, "dry preview simulate no_op check_only validate_only"},
-    {"matchers", json_type_array,
+    {"dry_run", JSON_BOOL, "dry preview simulate no_op check_only validate_only"},
+    {"matchers", JSON_ARRAY,
      "matcher match matches filter filters labels selector query alertname severity"},
-    {"team", json_type_string, "teams team_name"},
-    {"site", json_type_string, "sites site_name dc datacenter"},
-    {"only", json_type_array, "ids incidents incident_ids"},
-    {"most", json_type_int, "max maximum limit at_most"},
+    {"team", JSON_STRING, "teams team_name"},
+    {"site", JSON_STRING, "sites site_name dc datacenter"},
+    {"only", JSON_ARRAY, "ids incidents incident_ids"},
+    {"most", JSON_NUMBER, "max maximum limit at_most"},
 };
 
 static int reject_action(struct err *err)
@@ -26,16 +26,16 @@ static int reject_action(struct err *err)
     return err_set(err, -EINVAL, "\"act\" must be one of %s", names.p);
 }
 
-static int read_matchers(struct json_object *list, struct arena *a, struct matchers *ret,
+static int read_matchers(const struct json_view *list, struct arena *a, struct matchers *ret,
                          struct err *err)
 {
-    if (list != NULL && json_object_array_length(list) > FILTER_MATCHERS_MAX)
+    if (json_view_count(list) > FILTER_MATCHERS_MAX)
         return err_set(err, -EINVAL, "too many matchers (maximum %d)", FILTER_MATCHERS_MAX);
-    JSON_EACH (list, it) {
-        if (!json_object_is_type(it.o, json_type_string))
+    JSON_VIEW_EACH (list, it) {
+        if (!json_view_is(it, JSON_STRING))
             return err_set(err, -EINVAL,
                            "each matcher must be a string, such as alertname=\"DiskFull\"");
-        if (matchers_parse_filter(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
+        if (matchers_parse_filter(it->text, MATCHER_FALLBACK, a, ret, err) < 0)
             return err->code;
     }
     return 0;
@@ -44,24 +44,23 @@ static int read_matchers(struct json_object *list, struct arena *a, struct match
 /* Fails if the body has an unknown field that is not null. This check is used for bulk resolves,
  * because they cannot be undone and an unknown field may have been meant to narrow the
  * selection. */
-static int reject_unknown_fields(struct json_object *o, struct err *err)
+static int reject_unknown_fields(const struct json_view *o, struct err *err)
 {
-    json_object_object_foreach(o, key, value)
-    {
-        if (value != NULL && !STR_IS_ONE_OF(str_from(key), "v", "act", "team", "site", "matchers",
-                                            "with", "only", "most", "dry_run"))
+    JSON_VIEW_EACH (o, it) {
+        if (it->kind != JSON_NULL && !STR_IS_ONE_OF(it->key, "v", "act", "team", "site", "matchers",
+                                                    "with", "only", "most", "dry_run"))
             return err_set(err, -EINVAL,
                            "unknown field \"%.40s\"; select incidents with \"matchers\", \"team\", "
                            "\"site\" or \"only\"",
-                           key);
+                           it->key.p);
     }
     return 0;
 }
 
-static int parse_params(struct json_object *o, struct bulk_params *ret, struct arena *a,
+static int parse_params(const struct json_view *o, struct bulk_params *ret, struct arena *a,
                         struct err *err)
 {
-    struct json_object *matchers = NULL, *with = NULL;
+    const struct json_view *matchers = NULL, *with = NULL;
     int rc = JSON_GET(o, err, INTO("act", &ret->act), INTO("team", &ret->team),
                       INTO("site", &ret->site), INTO_ARRAY("matchers", &matchers),
                       INTO_OBJECT("with", &with), INTO_ARRAY("only", &ret->only),
@@ -73,21 +72,20 @@ static int parse_params(struct json_object *o, struct bulk_params *ret, struct a
         rc = reject_unknown_fields(o, err);
     if (rc < 0)
         return rc;
-    if (!ret->dry_run && json_find_nocase(with, "dry_run") != NULL)
+    if (!ret->dry_run && json_view_find_nocase(with, "dry_run") != NULL)
         return err_set(err, -EINVAL,
                        "\"dry_run\" has no effect inside \"with\"; move it to the top level");
     if (incident_verb_find(ret->act) == NULL)
         return reject_action(err);
     if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
         return err_set(err, -EINVAL, "\"most\" must be a number from 1 to %d", BULK_INCIDENTS_MAX);
-    if (ret->only != NULL && json_object_array_length(ret->only) > BULK_ONLY_MAX)
+    if (json_view_count(ret->only) > BULK_ONLY_MAX)
         return err_set(err, -EINVAL, "\"only\" lists too many incidents (maximum %d)",
                        BULK_ONLY_MAX);
     ret->state = incident_verb_find(ret->act)->bulk_state;
     ret->skips_suppressed = STR_IS_ONE_OF(ret->act, "ack", "snooze", "resolve");
     if (with != NULL)
-        ret->with =
-            arena_str(a, str_from(json_object_to_json_string_ext(with, JSON_C_TO_STRING_PLAIN)));
+        ret->with = json_view_format_escaped(with, a);
     if (ret->with.n > BULK_WITH_BYTES_MAX)
         return err_set(err, -EINVAL, "\"with\" is too large (maximum %zu bytes)",
                        (size_t)BULK_WITH_BYTES_MAX);
@@ -102,6 +100,7 @@ int bulk_params_parse(struct str query, struct str body, struct bulk_params *ret
                       struct err *err)
 {
     struct http_params q = http_query_parse(query, a);
+    const struct json_view *o = NULL;
 
     *ret = (struct bulk_params){.act = STR_EMPTY,
                                 .team = STR_EMPTY,
@@ -109,24 +108,23 @@ int bulk_params_parse(struct str query, struct str body, struct bulk_params *ret
                                 .with = STR_EMPTY,
                                 .most = BULK_INCIDENTS_DEFAULT};
     if (misnamed_check_query(&q, restricting, ARRAY_SIZE(restricting), err) < 0 ||
-        json_parse_object(body, &ret->body, err) < 0)
+        json_view_parse_unique(body, a, &o, err) < 0)
         return -EINVAL;
-    return parse_params(ret->body, ret, a, err);
+    return parse_params(o, ret, a, err);
 }
 
 void bulk_params_clear(struct bulk_params *p)
 {
     for (size_t n = 0; n < p->matchers.n; n++)
         regex_free(p->matchers.v[n].regex);
-    json_object_put(p->body);
 }
 
 bool bulk_params_allow(const struct bulk_params *p, struct str id, const char *state)
 {
     if (p->state != NULL && strcmp(p->state, state) != 0)
         return false;
-    JSON_EACH (p->only, it) {
-        if (json_object_is_type(it.o, json_type_string) && str_eq(json_str(it.o), id))
+    JSON_VIEW_EACH (p->only, it) {
+        if (json_view_is(it, JSON_STRING) && str_eq(it->text, id))
             return true;
     }
     return p->only == NULL;

@@ -12,7 +12,7 @@
 #define BULK_ERROR_TOO_MANY \
     "%zu incidents match, which exceeds the limit of %lu; narrow the selection or raise \"most\""
 
-struct json_object;
+struct json_view;
 
 struct bulk_params {
     struct str act, team, site;
@@ -24,11 +24,11 @@ struct bulk_params {
     bool skips_suppressed;
 
     /* Private to bulk_params.c. */
-    struct json_object *body, *only;
+    const struct json_view *only;
     const char *state;
 };
 
-/* Parses the request. Call bulk_params_clear afterwards, even if it fails. */
+/* Parses the request into the arena. Call bulk_params_clear afterwards, even if it fails. */
 MUST_CHECK int bulk_params_parse(struct str query, struct str body, struct bulk_params *ret,
                                  struct arena *a, struct err *err);
 void bulk_params_clear(struct bulk_params *p);

@@ -35,38 +35,39 @@ static bool resembles(struct str key, const struct restricting_field *f, bool al
 }
 
 /* Returns true if the value has the same effect as omitting the field. */
-static bool is_default(struct json_object *value, const struct restricting_field *f)
+static bool is_default(const struct json_view *value, const struct restricting_field *f)
 {
-    switch (json_object_get_type(value)) {
-    case json_type_null:
+    switch (value != NULL ? value->kind : JSON_NULL) {
+    case JSON_NULL:
         return true;
-    case json_type_boolean:
-        return (json_object_get_boolean(value) != 0) == f->true_by_default;
-    case json_type_string:
-        return json_str(value).n == 0;
+    case JSON_BOOL:
+        return value->truth == f->true_by_default;
+    case JSON_STRING:
+        return value->text.n == 0;
     default:
         return false;
     }
 }
 
-static int check_field(struct json_object *body, const struct restricting_field *f, struct err *err)
+static bool has_expected_type(const struct json_view *value, const struct restricting_field *f)
 {
-    struct json_object *given = NULL;
+    return f->type == JSON_NUMBER ? json_view_is_integer(value) : value->kind == f->type;
+}
 
-    (void)json_object_object_get_ex(body, f->name, &given);
-    if (!is_default(given, f))
+static int check_field(const struct json_view *body, const struct restricting_field *f,
+                       struct err *err)
+{
+    if (!is_default(json_view_find(body, str_from(f->name)), f))
         return 0;
-    json_object_object_foreach(body, key, value)
-    {
-        if (!is_default(value, f) &&
-            resembles(str_from(key), f, json_object_is_type(value, f->type) != 0))
-            return err_set(err, -EINVAL, "unknown field \"%.40s\"; did you mean \"%s\"?", key,
+    JSON_VIEW_EACH (body, it) {
+        if (!is_default(it, f) && resembles(it->key, f, has_expected_type(it, f)))
+            return err_set(err, -EINVAL, "unknown field \"%.40s\"; did you mean \"%s\"?", it->key.p,
                            f->name);
     }
     return 0;
 }
 
-int misnamed_check(struct json_object *body, const struct restricting_field *fields, size_t n,
+int misnamed_check(const struct json_view *body, const struct restricting_field *fields, size_t n,
                    struct err *err)
 {
     for (size_t i = 0; body != NULL && i < n; i++) {

@@ -42,22 +42,22 @@ struct posted {
     struct labels annotations;
 };
 
-static int decode_text(struct reader *r, struct json_object *o, const char *key, struct str *ret,
-                       bool *ret_present)
+static int decode_text(struct reader *r, const struct json_view *o, const char *key,
+                       struct str *ret, bool *ret_present)
 {
-    struct json_object *v = json_find_nocase(o, key);
+    const struct json_view *v = json_view_find_nocase(o, key);
 
     if (v == NULL)
         return 0;
-    if (!json_object_is_type(v, json_type_string))
+    if (!json_view_is(v, JSON_STRING))
         return reject(r, 400, 400, NOT_DECODED "%s: expected a string", key);
-    *ret = arena_str(r->a, json_str(v));
+    *ret = arena_str(r->a, v->text);
     if (ret_present != NULL)
         *ret_present = true;
     return 0;
 }
 
-static int decode_time(struct reader *r, struct json_object *o, const char *key, int64_t *ret,
+static int decode_time(struct reader *r, const struct json_view *o, const char *key, int64_t *ret,
                        bool *ret_present)
 {
     struct str text = STR_EMPTY;
@@ -72,53 +72,52 @@ static int decode_time(struct reader *r, struct json_object *o, const char *key,
     return 0;
 }
 
-static int decode_bool(struct reader *r, struct json_object *o, const char *key, bool *ret,
+static int decode_bool(struct reader *r, const struct json_view *o, const char *key, bool *ret,
                        bool *ret_present)
 {
-    struct json_object *v = json_find_nocase(o, key);
+    const struct json_view *v = json_view_find_nocase(o, key);
 
     if (v == NULL)
         return 0;
-    if (!json_object_is_type(v, json_type_boolean))
+    if (!json_view_is(v, JSON_BOOL))
         return reject(r, 400, 400, NOT_DECODED "%s: expected true or false", key);
-    *ret = json_object_get_boolean(v);
+    *ret = v->truth;
     if (ret_present != NULL)
         *ret_present = true;
     return 0;
 }
 
-static int decode_annotations(struct reader *r, struct json_object *o, struct labels *ret)
+static int decode_annotations(struct reader *r, const struct json_view *o, struct labels *ret)
 {
-    struct json_object *map = json_find_nocase(o, "annotations");
+    const struct json_view *map = json_view_find_nocase(o, "annotations");
     struct label *v;
     size_t n = 0;
 
     if (map == NULL)
         return 0;
-    if (!json_object_is_type(map, json_type_object))
+    if (!json_view_is(map, JSON_OBJECT))
         return reject(r, 400, 400,
                       NOT_DECODED "annotations: expected an object with string values");
-    v = ARENA_ARRAY(r->a, struct label, (size_t)json_object_object_length(map));
-    json_object_object_foreach(map, key, value)
-    {
-        if (value != NULL && !json_object_is_type(value, json_type_string))
+    v = ARENA_ARRAY(r->a, struct label, json_view_count(map));
+    JSON_VIEW_EACH (map, it) {
+        if (it->kind != JSON_NULL && it->kind != JSON_STRING)
             return reject(r, 400, 400, NOT_DECODED "annotations: each value must be a string");
-        v[n].name = arena_str(r->a, str_from(key));
-        v[n++].value = value != NULL ? arena_str(r->a, json_str(value)) : STR_EMPTY;
+        v[n].name = arena_str(r->a, it->key);
+        v[n++].value = it->kind != JSON_NULL ? arena_str(r->a, it->text) : STR_EMPTY;
     }
     *ret = (struct labels){.v = v, .n = labels_sort_all(v, n)};
     return 0;
 }
 
-static int decode_matcher(struct reader *r, struct json_object *o, struct matcher_in *m)
+static int decode_matcher(struct reader *r, const struct json_view *o, struct matcher_in *m)
 {
     /* Ignoring a misspelled isEqual would silence the alerts that the client wants to exclude. */
-    static const struct restricting_field is_equal = {"isEqual", json_type_boolean, "equal equals",
+    static const struct restricting_field is_equal = {"isEqual", JSON_BOOL, "equal equals",
                                                       .true_by_default = true};
     struct err err;
 
     *m = (struct matcher_in){.is_null = o == NULL, .equal = true};
-    if (o != NULL && !json_object_is_type(o, json_type_object))
+    if (o != NULL && !json_view_is(o, JSON_OBJECT))
         return reject(r, 400, 400, NOT_DECODED "each matcher must be a JSON object");
     if (decode_text(r, o, "name", &m->name, &m->has_name) < 0 ||
         decode_text(r, o, "value", &m->value, &m->has_value) < 0 ||
@@ -130,27 +129,27 @@ static int decode_matcher(struct reader *r, struct json_object *o, struct matche
     return 0;
 }
 
-static int decode_matchers(struct reader *r, struct json_object *o, struct posted *p)
+static int decode_matchers(struct reader *r, const struct json_view *o, struct posted *p)
 {
-    struct json_object *list = json_find_nocase(o, "matchers");
+    const struct json_view *list = json_view_find_nocase(o, "matchers");
 
     if (list == NULL)
         return 0;
-    if (!json_object_is_type(list, json_type_array))
+    if (!json_view_is(list, JSON_ARRAY))
         return reject(r, 400, 400, NOT_DECODED "matchers: expected an array");
     p->has_matchers = true;
-    p->matchers_n = json_object_array_length(list);
+    p->matchers_n = json_view_count(list);
     p->matchers = ARENA_ARRAY(r->a, struct matcher_in, p->matchers_n);
     for (size_t i = 0; i < p->matchers_n; i++) {
-        if (decode_matcher(r, json_object_array_get_idx(list, i), &p->matchers[i]) < 0)
+        if (decode_matcher(r, json_view_nonnull(&list->v[i]), &p->matchers[i]) < 0)
             return -EINVAL;
     }
     return 0;
 }
 
-static int decode(struct reader *r, struct json_object *o, struct posted *p)
+static int decode(struct reader *r, const struct json_view *o, struct posted *p)
 {
-    if (o != NULL && !json_object_is_type(o, json_type_object))
+    if (o != NULL && !json_view_is(o, JSON_OBJECT))
         return reject(r, 400, 400, NOT_DECODED "the silence must be a JSON object");
     if (decode_annotations(r, o, &p->annotations) < 0 ||
         decode_text(r, o, "comment", &p->comment, &p->has_comment) < 0 ||
@@ -229,11 +228,14 @@ static struct silence to_silence(const struct posted *p, struct arena *a)
 int api_silence_parse(const struct engine_request *r, struct arena *a, struct silence *ret,
                       struct api_error *ret_error)
 {
-    static const struct json_opt opt = {
-        .repair_utf8 = true, .ignore_trailing = true, .values_max = SILENCE_JSON_VALUES_MAX};
+    static const struct json_opt opt = {.repair_utf8 = true,
+                                        .ignore_trailing = true,
+                                        .unique_keys = true,
+                                        .values_max = SILENCE_JSON_VALUES_MAX};
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct reader reader = {.a = a, .error = ret_error};
     struct posted p = {.starts_wall_ms = WALL_ABSENT, .ends_wall_ms = WALL_ABSENT};
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct err err;
     int rc;
 
@@ -241,14 +243,13 @@ int api_silence_parse(const struct engine_request *r, struct arena *a, struct si
         return -EINVAL;
     if (http_body_blank(r->body))
         return reject(&reader, 422, 602, "silence in body is required");
-    if (json_parse(r->body, opt, &o, &err) < 0)
+    if (json_view_parse_with(r->body, opt, scratch, &o, &err) < 0)
         return reject(&reader, 400, 400, NOT_DECODED "%s", err.text);
-    rc = decode(&reader, o, &p);
+    rc = decode(&reader, json_view_nonnull(o), &p);
     if (rc == 0)
         rc = check_schema(&reader, &p);
     if (rc == 0)
         *ret = to_silence(&p, a);
-    json_object_put(o);
     return rc;
 }
 

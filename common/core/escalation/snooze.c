@@ -36,18 +36,18 @@ static int parse_end(struct str duration, struct str until, int64_t now_wall_ms,
 
 int snooze_parse_request(struct str body, int64_t now_wall_ms, int64_t *ret_ms, struct err *err)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct str duration = STR_EMPTY, until = STR_EMPTY;
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     int r = 0;
 
-    if (body.n > 0 && (json_parse_object(body, &o, NULL) < 0 ||
+    if (body.n > 0 && (json_view_parse_object(body, scratch, &o, NULL) < 0 ||
                        JSON_GET(o, NULL, INTO("duration", &duration), INTO("until", &until)) < 0))
         r = err_set(err, -EINVAL,
                     "the request body must be a JSON object with a string in \"duration\" or "
                     "\"until\"");
     if (r == 0)
         r = parse_end(duration, until, now_wall_ms, ret_ms, err);
-    json_object_put(o);
     return r;
 }
 

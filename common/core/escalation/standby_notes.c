@@ -57,18 +57,18 @@ void standby_notes_write(struct json_writer *w, const struct standby_notes *l)
     JSON_PUT_STRUCTS(w, "notes", fields, l->v, l->n);
 }
 
-bool standby_notes_merge(struct standby_notes *l, struct json_object *record)
+bool standby_notes_merge(struct standby_notes *l, const struct json_view *record)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
     bool changed = false;
 
-    if (json_get_array(record, "notes", &list, NULL) < 0)
+    if (JSON_GET(record, NULL, INTO_ARRAY("notes", &list)) < 0)
         return false;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct standby_note note = {0};
 
-        if (json_object_is_type(it.o, json_type_object) &&
-            JSON_GET_FIELDS(it.o, fields, &note, NULL) == 0 && note.id[0] != '\0') {
+        if (json_view_is(it, JSON_OBJECT) && JSON_GET_FIELDS(it, fields, &note, NULL) == 0 &&
+            note.id[0] != '\0') {
             note.at_wall_ms = standby_clamp_time(note.at_wall_ms);
             changed |= add(l, &note);
         }

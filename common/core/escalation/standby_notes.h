@@ -5,7 +5,7 @@
 #include "common/base/now.h"
 #include "common/base/str.h"
 
-struct json_object;
+struct json_view;
 struct json_writer;
 
 #define STANDBY_NOTES_MAX 20 /* Maximum number of notes per incident. */
@@ -25,4 +25,4 @@ void standby_notes_add(struct standby_notes *l, uint64_t id, struct str by, stru
                        struct now now);
 void standby_notes_write(struct json_writer *w, const struct standby_notes *l);
 /* Merges the notes of a JSON record into the list. Returns whether any were added. */
-bool standby_notes_merge(struct standby_notes *l, struct json_object *record);
+bool standby_notes_merge(struct standby_notes *l, const struct json_view *record);

@@ -53,11 +53,11 @@ static const struct json_field paged_fields[] = {
 
 /* Reads an age in milliseconds from the member `key` and converts it to local wall time in
  * *wall_ms. If the member is missing, *wall_ms keeps the sender's timestamp. */
-static int read_age(struct json_object *o, const char *key, struct now now, int64_t *wall_ms,
+static int read_age(const struct json_view *o, const char *key, struct now now, int64_t *wall_ms,
                     struct err *err)
 {
     int64_t ago_ms = -1;
-    int r = json_get_i64(o, key, &ago_ms, err);
+    int r = JSON_GET(o, err, INTO(key, &ago_ms));
 
     if (r == 0 && ago_ms >= 0)
         *wall_ms = now.wall_ms - ago_ms;
@@ -65,11 +65,11 @@ static int read_age(struct json_object *o, const char *key, struct now now, int6
     return r;
 }
 
-static void read_plain_ack(struct json_object *o, struct standby_ack *a)
+static void read_plain_ack(const struct json_view *o, struct standby_ack *a)
 {
     int64_t timeout_ms = -1;
 
-    if (json_get_i64(o, "ack_plain_ms", &timeout_ms, NULL) < 0 || timeout_ms < 0)
+    if (JSON_GET(o, NULL, INTO("ack_plain_ms", &timeout_ms)) < 0 || timeout_ms < 0)
         return;
     a->legacy_snooze_ms = clamp_i64(a->timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
     a->timeout_ms = timeout_ms;
@@ -90,18 +90,18 @@ static bool is_valid(const struct standby_record *r, bool at_edge, bool has_note
                         r->next_ms <= STANDBY_DELAY_MAX_MS);
 }
 
-int standby_record_read(struct json_object *o, enum standby_reader reader, struct now now,
+int standby_record_read(const struct json_view *o, enum standby_reader reader, struct now now,
                         struct standby_record *ret, struct str *ret_title, struct err *err)
 {
     bool at_edge = reader == STANDBY_READER_EDGE;
     struct standby_record r = {0};
-    struct json_object *notes = NULL;
+    const struct json_view *notes = NULL;
     struct str title = STR_EMPTY;
 
-    if (!json_object_is_type(o, json_type_object))
+    if (!json_view_is(o, JSON_OBJECT))
         return err_set(err, -EINVAL, "invalid standby record: expected a JSON object");
     for (const struct json_field *f = fields; f < fields + ARRAY_SIZE(fields); f++) {
-        if ((at_edge || !is_for_edges_only(f)) && json_get_fields(o, f, 1, &r, err) < 0)
+        if ((at_edge || !is_for_edges_only(f)) && json_view_get_fields(o, f, 1, &r, err) < 0)
             return -EINVAL;
     }
     if (read_age(o, "step_ago_ms", now, &r.step_wall_ms, err) < 0 ||
@@ -109,13 +109,13 @@ int standby_record_read(struct json_object *o, enum standby_reader reader, struc
         return -EINVAL;
     read_plain_ack(o, &r.ack);
     if (at_edge) {
-        if (json_get_str(o, "title", &title, err) < 0 ||
+        if (JSON_GET(o, err, INTO("title", &title)) < 0 ||
             read_age(o, "covered_ago_ms", now, &r.covered_wall_ms, err) < 0)
             return -EINVAL;
         r.ack.timeout_ms = clamp_i64(r.ack.timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
     }
-    (void)!json_get_array(o, "notes", &notes, NULL);
-    if (!is_valid(&r, at_edge, notes != NULL && json_object_array_length(notes) > 0))
+    (void)!JSON_GET(o, NULL, INTO_ARRAY("notes", &notes));
+    if (!is_valid(&r, at_edge, json_view_count(notes) > 0))
         return err_set(err, -EINVAL, "invalid standby record: a field is missing or out of range");
     *ret = r;
     if (ret_title != NULL)
@@ -159,16 +159,16 @@ int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
     return a->steps > b->steps ? 1 : a->steps < b->steps ? -1 : 0;
 }
 
-bool standby_snooze_read(struct json_object *o, const struct standby_ack *newest,
+bool standby_snooze_read(const struct json_view *o, const struct standby_ack *newest,
                          struct standby_ack *ret)
 {
     struct standby_ack a = {.snoozed = true};
     int64_t before_ms = 0;
 
-    if (!json_object_is_type(o, json_type_object) ||
-        JSON_GET_FIELDS(o, snooze_fields, &a, NULL) < 0)
+    if (!json_view_is(o, JSON_OBJECT) || JSON_GET_FIELDS(o, snooze_fields, &a, NULL) < 0)
         return false;
-    if (json_get_i64(o, "before_ms", &before_ms, NULL) < 0 || a.id[0] == '\0' || a.timeout_ms <= 0)
+    if (JSON_GET(o, NULL, INTO("before_ms", &before_ms)) < 0 || a.id[0] == '\0' ||
+        a.timeout_ms <= 0)
         return false;
     a.timeout_ms = min_i64(a.timeout_ms, STANDBY_TIMEOUT_MAX_MS);
     a.at_wall_ms =
@@ -185,12 +185,12 @@ void standby_snooze_write(struct json_writer *w, const struct standby_ack *a, in
     json_put_i64(w, "before_ms", before_ms);
 }
 
-bool standby_sent_page_read(struct json_object *o, struct standby_sent_page *ret)
+bool standby_sent_page_read(const struct json_view *o, struct standby_sent_page *ret)
 {
     struct standby_sent_page p = {0};
 
-    if (!json_object_is_type(o, json_type_object) ||
-        JSON_GET_FIELDS(o, paged_fields, &p, NULL) < 0 || p.id[0] == '\0')
+    if (!json_view_is(o, JSON_OBJECT) || JSON_GET_FIELDS(o, paged_fields, &p, NULL) < 0 ||
+        p.id[0] == '\0')
         return false;
     *ret = p;
     return true;

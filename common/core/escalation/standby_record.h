@@ -105,7 +105,7 @@ enum standby_reader {
 /* Parses a record. If it contains ages such as `step_ago_ms`, they replace the sender's timestamps,
  * so that the times in *ret are on the local clock. *ret_title is borrowed from `o`, and ret_title
  * may be NULL. */
-MUST_CHECK int standby_record_read(struct json_object *o, enum standby_reader reader,
+MUST_CHECK int standby_record_read(const struct json_view *o, enum standby_reader reader,
                                    struct now now, struct standby_record *ret,
                                    struct str *ret_title, struct err *err);
 /* Writes the members of the record into an open object. A long title is truncated. */
@@ -133,10 +133,10 @@ int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
 /* Reads and writes the members of an element of a record's `snoozes` list, apart from its alerts.
  * Its time is relative to the record's acknowledgement. Reading returns false if it is malformed.
  */
-bool standby_snooze_read(struct json_object *o, const struct standby_ack *newest,
+bool standby_snooze_read(const struct json_view *o, const struct standby_ack *newest,
                          struct standby_ack *ret);
 void standby_snooze_write(struct json_writer *w, const struct standby_ack *a, int64_t before_ms);
 
 /* Parses one element of a record's `pages` list. Returns false if it is malformed or has no ID. */
-bool standby_sent_page_read(struct json_object *o, struct standby_sent_page *ret);
+bool standby_sent_page_read(const struct json_view *o, struct standby_sent_page *ret);
 void standby_sent_page_write(struct json_writer *w, const struct standby_sent_page *p);

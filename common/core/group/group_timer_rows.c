@@ -114,17 +114,17 @@ static int read_key(struct str key, struct group_row_id *ret)
 
 int groups_restore(struct groups *g, struct str key, struct str value, struct err *err)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct group_row_id id;
     struct group_timer *t;
     int64_t due = -1, delay = -1, route = -1;
     uint64_t refused_by = 0;
-    int r = json_parse_object(value, &o, err);
+    int r = json_view_parse_object(value, scratch, &o, err);
 
     if (r == 0)
         r = JSON_GET(o, err, INTO("due_ms", &due), INTO("delay_ms", &delay), INTO("route", &route),
                      INTO("refused_by", &refused_by));
-    json_object_put(o);
     if (r < 0)
         return r;
     if (read_key(key, &id) < 0 || due < 0 || delay < 0)

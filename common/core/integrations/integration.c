@@ -322,21 +322,21 @@ enum service_meaning service_meaning(const struct service *s, const struct engin
 
 static bool number_in_json(const struct engine_delivery *d, struct str path, double *ret)
 {
-    struct json_object *o = NULL, *at;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *at;
     char name[64];
     struct str key;
     bool found;
 
-    if (!message_parse_response(d, true, &o))
+    if (!message_parse_response(d, true, scratch, &o))
         return false;
     for (at = o; at != NULL && str_split(&path, '/', &key);) {
         str_copy(name, sizeof(name), key);
-        at = json_find_nocase(at, name);
+        at = json_view_find_nocase(at, name);
     }
-    found = json_object_is_type(at, json_type_int) || json_object_is_type(at, json_type_double);
+    found = json_view_is(at, JSON_NUMBER);
     if (found)
-        *ret = json_object_get_double(at);
-    json_object_put(o);
+        *ret = json_view_double(at);
     return found;
 }
 

@@ -115,17 +115,17 @@ struct integration_result message_handle_response(struct integration_call *c,
  * returned unchanged. */
 struct integration_result message_wrap(struct integration_result j, struct arena *a,
                                        struct str words);
-/* Parses the response body as a JSON object, which the caller releases with json_object_put. A JSON
- * null yields NULL. Returns false if the body is anything else, or if `whole` is set and data
- * follows the object. */
-MUST_CHECK bool message_parse_response(const struct engine_delivery *d, bool whole,
-                                       struct json_object **ret);
+/* Parses the response body as a JSON object into the arena. A JSON null yields NULL. Returns false
+ * if the body is anything else, or if `whole` is set and data follows the object. */
+MUST_CHECK bool message_parse_response(const struct engine_delivery *d, bool whole, struct arena *a,
+                                       const struct json_view **ret);
 /* Gets the string member `key`, borrowed from `o`. The result is empty if the member is missing or
  * null, or if `o` is NULL. Returns false if the member has another type. */
-MUST_CHECK bool message_response_string(struct json_object *o, const char *key, struct str *ret);
+MUST_CHECK bool message_response_string(const struct json_view *o, const char *key,
+                                        struct str *ret);
 /* Gets the member `key`, an array of strings, and joins its items with `between`. Returns false if
  * the member has another type. */
-MUST_CHECK bool message_response_strings(struct json_object *o, const char *key,
+MUST_CHECK bool message_response_strings(const struct json_view *o, const char *key,
                                          const char *between, struct arena *a, struct str *ret);
 /* Returns the failure reason label for an HTTP status, such as "authError" for 401. */
 const char *message_reason(int status);

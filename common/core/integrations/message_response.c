@@ -7,53 +7,53 @@
 #include <stdarg.h>
 
 /* Parses `body` as a JSON object. Sets *ret to NULL if the body is a JSON null. */
-static int parse(struct str body, bool whole, struct json_object **ret, struct err *err)
+static int parse(struct str body, bool whole, struct arena *a, const struct json_view **ret,
+                 struct err *err)
 {
-    struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = !whole};
-    struct json_object *o = NULL;
+    struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = !whole, .unique_keys = true};
+    const struct json_view *o = NULL;
 
-    if (json_parse(body, opt, &o, err) < 0)
+    if (json_view_parse_with(body, opt, a, &o, err) < 0)
         return -EINVAL;
-    if (o != NULL && !json_object_is_type(o, json_type_object)) {
-        json_object_put(o);
+    if (o->kind != JSON_NULL && o->kind != JSON_OBJECT)
         return err_set(err, -EINVAL, "expected a JSON object");
-    }
-    *ret = o;
+    *ret = json_view_nonnull(o);
     return 0;
 }
 
-bool message_parse_response(const struct engine_delivery *d, bool whole, struct json_object **ret)
+bool message_parse_response(const struct engine_delivery *d, bool whole, struct arena *a,
+                            const struct json_view **ret)
 {
     struct err err;
 
-    return parse(d->body, whole, ret, &err) == 0;
+    return parse(d->body, whole, a, ret, &err) == 0;
 }
 
-bool message_response_string(struct json_object *o, const char *key, struct str *ret)
+bool message_response_string(const struct json_view *o, const char *key, struct str *ret)
 {
-    struct json_object *v = json_find_nocase(o, key);
+    const struct json_view *v = json_view_find_nocase(o, key);
 
-    if (v != NULL && !json_object_is_type(v, json_type_string))
+    if (v != NULL && !json_view_is(v, JSON_STRING))
         return false;
-    *ret = v != NULL ? json_str(v) : STR_EMPTY;
+    *ret = v != NULL ? v->text : STR_EMPTY;
     return true;
 }
 
-bool message_response_strings(struct json_object *o, const char *key, const char *between,
+bool message_response_strings(const struct json_view *o, const char *key, const char *between,
                               struct arena *a, struct str *ret)
 {
-    struct json_object *v = json_find_nocase(o, key);
-    bool good = v == NULL || json_object_is_type(v, json_type_array);
+    const struct json_view *v = json_view_find_nocase(o, key);
+    bool good = v == NULL || json_view_is(v, JSON_ARRAY);
     struct buf b CLEARED = BUF_EMPTY;
 
-    for (size_t i = 0; v != NULL && good && i < json_object_array_length(v); i++) {
-        struct json_object *item = json_object_array_get_idx(v, i);
+    for (size_t i = 0; good && i < json_view_count(v); i++) {
+        const struct json_view *item = json_view_nonnull(&v->v[i]);
 
-        good = item == NULL || json_object_is_type(item, json_type_string);
+        good = item == NULL || json_view_is(item, JSON_STRING);
         if (i > 0)
             buf_add_str(&b, str_from(between));
         if (item != NULL && good)
-            buf_add_str(&b, json_str(item));
+            buf_add_str(&b, item->text);
     }
     if (good)
         *ret = arena_str(a, buf_str(&b));
@@ -64,45 +64,45 @@ bool message_response_strings(struct json_object *o, const char *key, const char
 
 /* Returns the member at a slash-separated path, or NULL if it is missing or null, or if one of its
  * parents is not an object. */
-static struct json_object *member_at(struct json_object *o, struct str path, struct arena *a)
+static const struct json_view *member_at(const struct json_view *o, struct str path,
+                                         struct arena *a)
 {
     struct str key;
 
     while (o != NULL && str_split(&path, '/', &key))
-        o = json_find_nocase(o, arena_str(a, key).p);
+        o = json_view_find_nocase(o, arena_str(a, key).p);
     return o;
 }
 
-static int read_member(struct json_object *o, const struct message_member *m, struct arena *a,
+static int read_member(const struct json_view *o, const struct message_member *m, struct arena *a,
                        struct err *err)
 {
-    static const enum json_type types[] = {json_type_boolean, json_type_string, json_type_int};
-    enum json_type got = json_object_get_type(o);
+    static const enum json_kind kinds[] = {JSON_BOOL, JSON_STRING, JSON_NUMBER};
 
-    if (got != types[m->kind] && !(m->kind == MESSAGE_NUMBER && got == json_type_double))
+    if (o->kind != kinds[m->kind])
         return err_set(err, -EINVAL, "field \"%s\" has an unexpected type", m->key);
     if (m->kind == MESSAGE_BOOL)
-        *(bool *)m->ret = json_object_get_boolean(o);
+        *(bool *)m->ret = o->truth;
     else if (m->kind == MESSAGE_TEXT)
-        *(struct str *)m->ret = arena_str(a, json_str(o));
+        *(struct str *)m->ret = arena_str(a, o->text);
     else
-        *(int64_t *)m->ret = json_object_get_int64(o);
+        *(int64_t *)m->ret = json_view_clamped_i64(o);
     return 0;
 }
 
 int message_read_response(const struct integration_call *c, struct str body,
                           const struct message_member *v, size_t n, struct err *err)
 {
-    struct json_object *o = NULL;
-    int r = parse(body, true, &o, err);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    int r = parse(body, true, scratch, &o, err);
 
     for (size_t i = 0; i < n && r == 0; i++) {
-        struct json_object *found = member_at(o, str_from(v[i].key), c->arena);
+        const struct json_view *found = member_at(o, str_from(v[i].key), c->arena);
 
         if (found != NULL)
             r = read_member(found, &v[i], c->arena, err);
     }
-    json_object_put(o);
     return r;
 }
 

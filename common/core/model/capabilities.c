@@ -28,16 +28,3 @@ unsigned capabilities_read(const struct json_view *o)
     }
     return set;
 }
-
-unsigned capabilities_read_object(struct json_object *o)
-{
-    unsigned set = 0;
-
-    for (size_t n = 0; n < ARRAY_SIZE(names); n++) {
-        bool value = false;
-
-        if (json_get_bool(o, names[n], &value, NULL) == 0 && value)
-            set |= BIT(n);
-    }
-    return set;
-}

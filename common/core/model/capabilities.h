@@ -20,10 +20,8 @@ enum capability {
     CAN_PEOPLE = 16384, /* The node applies recorded people, memberships, locks and passwords. */
 };
 
-struct json_object;
 struct json_view;
 struct json_writer;
 
 void capabilities_write(struct json_writer *w, unsigned set);
 unsigned capabilities_read(const struct json_view *o);
-unsigned capabilities_read_object(struct json_object *o);

@@ -1,14 +1,11 @@
 /* Reads label sets from JSON objects. */
 #pragma once
 
-#include "common/base/json/json.h"
 #include "common/base/json/json_arena_tree.h"
 #include "common/core/model/labels.h"
 
 /* Reads {"n1":"v1","n2":"v2"} into a sorted set, keeping empty values. The strings are borrowed
- * from `o`. */
-MUST_CHECK int labels_read_json(struct json_object *o, struct arena *a, struct labels *ret,
-                                struct err *err);
+ * from `o`. Returns false if a value is not a string. */
 bool labels_read_view(const struct json_view *o, struct arena *a, struct labels *ret);
 /* Reads a label object from a streaming JSON reader, keeping the input order. The strings point
  * into the input or the arena. Returns false if the next value is not an object of strings. */

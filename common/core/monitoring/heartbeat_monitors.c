@@ -203,19 +203,19 @@ static const struct json_field row_fields[] = {
 int monitors_restore(struct monitors *m, struct str key, struct str value, struct now now,
                      struct err *err)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct monitor *monitor = monitors_find(m, key);
     struct monitor_row row = {0};
-    struct json_object *o;
+    const struct json_view *o;
     int64_t ago_ms;
     int r;
 
     if (key.n == 0 || key.n > MONITOR_NAME_MAX)
         return err_set(err, -EINVAL, "the heartbeat monitor name is empty or too long");
-    r = json_parse_object(value, &o, err);
+    r = json_view_parse_object(value, scratch, &o, err);
     if (r < 0)
         return r;
     r = JSON_GET_FIELDS(o, row_fields, &row, err);
-    json_object_put(o);
     if (r < 0)
         return r;
     if (monitor ==

@@ -96,39 +96,19 @@ void digest_records_write(struct json_writer *w, const struct digest_records *l)
     JSON_PUT_STRUCTS(w, "digests", fields, l->v, l->n);
 }
 
-/* Adds a record that has been read, if it is complete, and then clears it. */
-static bool add_parsed(struct digest_records *l, struct digest_record *r, int result)
+bool digest_records_read(const struct json_view *o, struct digest_records *l)
 {
-    bool added = result == 0 && r->id != 0 && r->target != NULL && r->reason != NULL &&
-                 r->key != NULL && digest_records_add(l, r);
+    const struct json_view *list = NULL;
+    bool added = false;
 
-    record_clear(r);
-    return added;
-}
-
-void digest_records_read(const struct json_view *o, struct digest_records *l)
-{
-    const struct json_view *list = json_view_find(o, STR("digests"));
-
+    if (JSON_GET(o, NULL, INTO_ARRAY("digests", &list)) < 0)
+        return false;
     JSON_VIEW_EACH (list, it) {
         struct digest_record r = {.id = 0};
 
-        (void)add_parsed(l, &r, JSON_GET_FIELDS(it, fields, &r, NULL));
-    }
-}
-
-bool digest_records_read_object(struct json_object *o, struct digest_records *l)
-{
-    struct json_object *list = NULL;
-    bool added = false;
-
-    if (json_get_array(o, "digests", &list, NULL) < 0)
-        return false;
-    JSON_EACH (list, it) {
-        struct digest_record r = {.id = 0};
-
-        if (json_object_is_type(it.o, json_type_object))
-            added |= add_parsed(l, &r, JSON_GET_FIELDS(it.o, fields, &r, NULL));
+        added |= JSON_GET_FIELDS(it, fields, &r, NULL) == 0 && r.id != 0 && r.target != NULL &&
+                 r.reason != NULL && r.key != NULL && digest_records_add(l, &r);
+        record_clear(&r);
     }
     return added;
 }

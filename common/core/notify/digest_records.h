@@ -32,7 +32,6 @@ void digest_records_clear(struct digest_records *l);
 
 /* Writes the JSON field "digests", unless the list is empty. */
 void digest_records_write(struct json_writer *w, const struct digest_records *l);
-/* Reads the field "digests" of `o`, and skips malformed records. */
-void digest_records_read(const struct json_view *o, struct digest_records *l);
-/* Works like digest_records_read, and returns whether any record was added. */
-bool digest_records_read_object(struct json_object *o, struct digest_records *l);
+/* Reads the field "digests" of `o`, and skips malformed records. Returns whether any record was
+ * added. */
+bool digest_records_read(const struct json_view *o, struct digest_records *l);

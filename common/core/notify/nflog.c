@@ -565,41 +565,41 @@ void nflog_each(const struct nflog *l,
         on_entry((struct str){.p = e->key, .n = e->key_n}, &e->entry, arg);
 }
 
-static int read_hashes(struct json_object *o, const char *key, struct arena *a,
+static int read_hashes(const struct json_view *o, const char *key, struct arena *a,
                        const uint64_t **ret, size_t *ret_n, struct err *err)
 {
-    struct json_object *list = NULL;
-    int r = json_get_array(o, key, &list, err);
+    const struct json_view *list = NULL;
+    int r = JSON_GET(o, err, INTO_ARRAY(key, &list));
     uint64_t *v;
 
     if (r < 0)
         return r;
-    *ret_n = list != NULL ? json_object_array_length(list) : 0;
+    *ret_n = json_view_count(list);
     *ret = v = ARENA_ARRAY(a, uint64_t, *ret_n);
     for (size_t i = 0; i < *ret_n; i++) {
-        struct json_object *h = json_object_array_get_idx(list, i);
+        const struct json_view *h = &list->v[i];
 
-        if (!json_object_is_type(h, json_type_string) || !str_to_hex_u64(json_str(h), &v[i]))
+        if (!json_view_is(h, JSON_STRING) || !str_to_hex_u64(h->text, &v[i]))
             return err_set(err, -EINVAL, "\"%s\" contains an invalid hash", key);
     }
     return 0;
 }
 
-static int read_kept(struct json_object *o, struct arena *a, struct labels *ret, struct err *err)
+static int read_kept(const struct json_view *o, struct arena *a, struct labels *ret,
+                     struct err *err)
 {
-    struct json_object *kept = NULL;
-    int r = json_get_object(o, "kept", &kept, err);
+    const struct json_view *kept = NULL;
+    int r = JSON_GET(o, err, INTO_OBJECT("kept", &kept));
     struct label *v;
     size_t n = 0;
 
     if (r < 0 || kept == NULL)
         return r;
-    v = ARENA_ARRAY(a, struct label, (size_t)json_object_object_length(kept));
-    json_object_object_foreach(kept, key, value)
-    {
-        if (!json_object_is_type(value, json_type_string))
+    v = ARENA_ARRAY(a, struct label, json_view_count(kept));
+    JSON_VIEW_EACH (kept, it) {
+        if (!json_view_is(it, JSON_STRING))
             return err_set(err, -EINVAL, "\"kept\" contains a value that is not a string");
-        v[n++] = (struct label){.name = str_from(key), .value = json_str(value)};
+        v[n++] = (struct label){.name = it->key, .value = it->text};
     }
     *ret = (struct labels){.v = v, .n = n};
     return 0;
@@ -644,7 +644,7 @@ enum nflog_merge nflog_merge(struct nflog *l, struct str key, const struct nflog
     return NFLOG_MERGED;
 }
 
-static int restore_pending_resolved(struct nflog *l, struct json_object *o, struct arena *a,
+static int restore_pending_resolved(struct nflog *l, const struct json_view *o, struct arena *a,
                                     struct now now, struct err *err)
 {
     struct str key = STR_EMPTY;
@@ -663,7 +663,7 @@ static int restore_pending_resolved(struct nflog *l, struct json_object *o, stru
     return 0;
 }
 
-static int restore(struct nflog *l, struct json_object *o, struct arena *a, struct now now,
+static int restore(struct nflog *l, const struct json_view *o, struct arena *a, struct now now,
                    struct err *err)
 {
     struct nflog_sent sent = {0};
@@ -701,13 +701,12 @@ static int restore(struct nflog *l, struct json_object *o, struct arena *a, stru
 int nflog_restore(struct nflog *l, struct str value, struct now now, struct err *err)
 {
     struct arena *a = arena_new(1024);
-    struct json_object *o = NULL;
-    int r = json_parse_object(value, &o, err);
+    const struct json_view *o = NULL;
+    int r = json_view_parse_unique(value, a, &o, err);
 
     if (r == 0)
-        r = json_object_object_get_ex(o, "owed", NULL) ? restore_pending_resolved(l, o, a, now, err)
-                                                       : restore(l, o, a, now, err);
-    json_object_put(o);
+        r = json_view_member(o, STR("owed")) != NULL ? restore_pending_resolved(l, o, a, now, err)
+                                                     : restore(l, o, a, now, err);
     arena_free(a);
     return r;
 }

@@ -207,22 +207,24 @@ struct token {
 };
 
 /* Returns expires_in, which some servers send as a string, or 0 if it is missing or invalid. */
-static int64_t parse_expires_in(struct json_object *o)
+static int64_t parse_expires_in(const struct json_view *o)
 {
-    struct json_object *v = json_find_nocase(o, "expires_in");
+    const struct json_view *v = json_view_find_nocase(o, "expires_in");
     int64_t s = 0;
 
-    if (json_object_is_type(v, json_type_string))
-        return str_to_i64(json_str(v), &s) ? s : 0;
-    return json_object_get_int64(v);
+    if (json_view_is(v, JSON_STRING))
+        return str_to_i64(v->text, &s) ? s : 0;
+    return json_view_clamped_i64(v);
 }
 
 static int parse_json_response(struct str body, struct arena *a, struct token *ret, struct err *err)
 {
-    struct json_object *o = NULL;
-    int r = json_parse(body, (struct json_opt){.ignore_trailing = true}, &o, NULL);
+    static const struct json_opt opt = {.ignore_trailing = true, .unique_keys = true};
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    int r = json_view_parse_with(body, opt, scratch, &o, NULL);
 
-    if (r == 0 && (!json_object_is_type(o, json_type_object) ||
+    if (r == 0 && (!json_view_is(o, JSON_OBJECT) ||
                    JSON_GET(o, NULL, INTO("access_token", &ret->access),
                             INTO("token_type", &ret->type), INTO("error", &ret->error)) < 0))
         r = -EINVAL;
@@ -232,7 +234,6 @@ static int parse_json_response(struct str body, struct arena *a, struct token *r
         ret->type = arena_str(a, ret->type);
         ret->error = arena_str(a, ret->error);
     }
-    json_object_put(o);
     return r < 0 ? err_set(err, -EINVAL, "oauth2: cannot parse the token response") : 0;
 }
 

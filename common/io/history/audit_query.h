@@ -4,10 +4,10 @@
 
 #include "common/io/history/history.h"
 
-struct json_object;
+struct json_view;
 
-/* Returns the parsed entry if it passes the query's filters, and otherwise NULL. The caller frees
- * it with json_object_put. */
-struct json_object *audit_entry_select(const struct history_query *q, struct str line);
-void audit_entry_write(struct json_writer *w, struct json_object *entry,
+/* Parses the entry into the arena. Returns NULL unless it passes the query's filters. */
+const struct json_view *audit_entry_select(const struct history_query *q, struct str line,
+                                           struct arena *a);
+void audit_entry_write(struct json_writer *w, const struct json_view *entry,
                        struct history_position at);

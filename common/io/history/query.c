@@ -1,5 +1,6 @@
 #include "common/io/history/query.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
@@ -144,26 +145,26 @@ static struct str needle_of(const struct history_query *q)
 
 static void record_labels(struct query_state *r, struct str line, uint64_t fp)
 {
-    struct json_object *o = NULL, *row = NULL, *l = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *row = NULL, *l = NULL;
     struct labels labels;
     struct known_alert *k;
 
-    if (json_parse_object(line, &o, NULL) == 0 && json_get_object(o, "row", &row, NULL) == 0 &&
-        row != NULL && json_get_object(row, "labels", &l, NULL) == 0 && l != NULL &&
-        labels_read_json(l, a, &labels, NULL) == 0) {
+    if (json_view_parse_object(line, a, &o, NULL) == 0 &&
+        JSON_GET(o, NULL, INTO_OBJECT("row", &row)) == 0 &&
+        JSON_GET(row, NULL, INTO_OBJECT("labels", &l)) == 0 && l != NULL &&
+        labels_read_view(l, a, &labels)) {
         bool matches = r->q->matchers.n > 0 && matchers_match(&r->q->matchers, labels);
 
         k = matches ? find_or_add_alert(r, fp) : find_alert(r, fp);
         if (k != NULL) {
             k->matches |= matches;
             if (k->labels == NULL) {
-                k->labels = arena_str(r->arena, json_plain_text(l)).p;
+                k->labels = json_view_format(l, r->arena).p;
                 r->labels_missing--;
             }
         }
     }
-    json_object_put(o);
 }
 
 static bool find_matching_alerts(const struct history_block *b, void *arg)
@@ -296,15 +297,14 @@ static bool silence_applies(struct query_state *r, struct json_object *o)
 
     for (const struct known_alert *k = r->alerts; k != NULL && !found && n < SILENCED_MAX;
          k = k->hh.next) {
-        struct json_object *labels = NULL;
+        const struct json_view *labels = NULL;
         struct labels l;
 
         if (!k->matches || k->labels == NULL)
             continue;
         n++;
-        found = json_parse_object(str_from(k->labels), &labels, NULL) == 0 &&
-                labels_read_json(labels, a, &l, NULL) == 0 && history_line_silence_matches(o, l, a);
-        json_object_put(labels);
+        found = json_view_parse_object(str_from(k->labels), a, &labels, NULL) == 0 &&
+                labels_read_view(labels, a, &l) && history_line_silence_matches(o, l, a);
         arena_reset(a);
     }
     return found;
@@ -380,7 +380,8 @@ bool history_line_is_for_reports(struct str line)
 
 static void emit_audit_entry(struct query_state *r, struct str line, struct history_position at)
 {
-    struct json_object *entry = audit_entry_select(r->q, line);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *entry = audit_entry_select(r->q, line, scratch);
 
     if (entry == NULL)
         return;
@@ -390,7 +391,6 @@ static void emit_audit_entry(struct query_state *r, struct str line, struct hist
         r->lines++;
         r->last = at;
     }
-    json_object_put(entry);
 }
 
 /* Returns false if the line cannot be relevant, which avoids parsing it. If only a few alerts

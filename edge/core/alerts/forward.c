@@ -1,5 +1,6 @@
 #include "edge/core/alerts/forward.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/stale_state.h"
@@ -36,12 +37,12 @@ void forward_config(struct edge *e, struct now now, struct out *out)
 /* Returns a time that is recorded in the spool row, or 0 if it is absent. */
 static int64_t row_wall_ms(const struct spool_row *row, const char *key)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     int64_t wall_ms = 0;
 
-    if (json_parse_object(row->json, &o, NULL) == 0)
-        (void)!json_get_i64(o, key, &wall_ms, NULL);
-    json_object_put(o);
+    if (json_view_parse_object(row->json, scratch, &o, NULL) == 0)
+        (void)!JSON_GET(o, NULL, INTO(key, &wall_ms));
     return wall_ms;
 }
 

@@ -1,6 +1,6 @@
 /* Encodes and decodes the database row of a forwarded alert (see docs/formats/edge-store.md). The
- * JSON is written and parsed without building json-c objects, because every forwarded alert has
- * such a row and all of them are read at startup. */
+ * JSON is written and parsed without building a tree, because every forwarded alert has such a row
+ * and all of them are read at startup. */
 #pragma once
 
 #include "common/base/buf.h"

@@ -156,26 +156,26 @@ static void apply_matcher_set(struct edge *e, const struct silence *whole,
 static int apply_silence(struct edge *e, struct str body, struct now now, struct out *out,
                          struct err *err)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct arena *a = out_arena(out);
-    struct json_object *o = NULL, *gone = NULL;
+    const struct json_view *o = NULL, *gone = NULL;
     struct matchers *sets = NULL;
     struct silence whole;
     size_t n = 0;
     int rc = silence_row_parse(body, a, &whole, err);
 
     if (rc == 0)
-        rc = json_parse_object(body, &o, err);
+        rc = json_view_parse_object(body, scratch, &o, err);
     if (rc == 0)
         rc = silence_sets_read(body, "at_edges", a, &sets, &n, err);
     if (rc == 0)
-        rc = json_get_array(o, "gone", &gone, err);
+        rc = JSON_GET(o, err, INTO_ARRAY("gone", &gone));
     for (size_t i = 0; rc == 0 && i < n; i++)
         apply_matcher_set(e, &whole, &sets[i], now, out);
-    JSON_EACH (rc == 0 ? gone : NULL, it) {
-        if (json_object_is_type(it.o, json_type_string))
-            expire_copies(e, &whole, json_str(it.o), now, out);
+    JSON_VIEW_EACH (rc == 0 ? gone : NULL, it) {
+        if (json_view_is(it, JSON_STRING))
+            expire_copies(e, &whole, it->text, now, out);
     }
-    json_object_put(o);
     return rc;
 }
 
@@ -191,18 +191,19 @@ static void apply_or_log(struct edge *e, struct str name, struct str body, struc
 
 void org_silences_receive(struct edge *e, struct str answer, struct now now, struct out *out)
 {
-    struct json_object *o = NULL, *list = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *list = NULL;
 
-    if (!str_contains(answer, STR("\"" MIRROR_PREFIX)) || json_parse_object(answer, &o, NULL) < 0)
+    if (!str_contains(answer, STR("\"" MIRROR_PREFIX)) ||
+        json_view_parse_object(answer, scratch, &o, NULL) < 0)
         return;
-    (void)!json_get_array(o, "mirrors", &list, NULL);
-    JSON_EACH (list, it) {
+    (void)!JSON_GET(o, NULL, INTO_ARRAY("mirrors", &list));
+    JSON_VIEW_EACH (list, it) {
         struct str name = STR_EMPTY, body = STR_EMPTY;
 
-        if (JSON_GET(it.o, NULL, INTO("incident", &name), INTO("body", &body)) == 0)
+        if (JSON_GET(it, NULL, INTO("incident", &name), INTO("body", &body)) == 0)
             apply_or_log(e, name, body, now, out);
     }
-    json_object_put(o);
 }
 
 struct start {

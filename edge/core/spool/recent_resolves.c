@@ -96,13 +96,14 @@ void recent_resolves_expire(struct recent_resolves *t, int64_t mono_ms, size_t l
 void recent_resolves_restore(struct recent_resolves *t, const struct row_op *row, uint64_t epoch,
                              struct now now)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct spool_resolve r = {.chain.gap_ms = SPOOL_NO_GAP};
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     uint64_t stored_epoch = 0;
 
     if (!str_to_hex_u64(row->key, &r.fp))
         return;
-    if (json_parse_object(row->value, &o, NULL) < 0 ||
+    if (json_view_parse_object(row->value, scratch, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("epoch", &stored_epoch), INTO("episode", &r.episode),
                  INTO("first_seen_ms", &r.first_seen_wall_ms), INTO("transitions", &r.transitions),
                  INTO("first_episode", &r.chain.first_episode), INTO("gap_ms", &r.chain.gap_ms),
@@ -115,7 +116,6 @@ void recent_resolves_restore(struct recent_resolves *t, const struct row_op *row
                  INTO("in_doubt", &r.end.in_doubt)) < 0 ||
         stored_epoch != epoch || r.episode == 0)
         r.end.wall_ms = 0;
-    json_object_put(o);
     if (r.chain.first_episode == 0)
         r.chain.first_episode = r.episode;
     r.first_seen_mono_ms = spool_restored_mono_ms(r.first_seen_wall_ms, now);

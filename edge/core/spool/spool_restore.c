@@ -173,7 +173,7 @@ static bool find_tail(struct str json, struct str *ret)
 
 /* ---- restoring the spool ---- */
 
-static bool parse_stream(struct spool *s, struct json_object *o)
+static bool parse_stream(struct spool *s, const struct json_view *o)
 {
     struct str stream = STR_EMPTY;
     uint64_t epoch = 0;
@@ -189,11 +189,10 @@ static bool parse_stream(struct spool *s, struct json_object *o)
 
 static bool restore_stream(struct spool *s, struct str value)
 {
-    struct json_object *o = NULL;
-    bool ok = json_parse_object(value, &o, NULL) == 0 && parse_stream(s, o);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
 
-    json_object_put(o);
-    return ok;
+    return json_view_parse_object(value, scratch, &o, NULL) == 0 && parse_stream(s, o);
 }
 
 /* Adds a restored row to the table, and drops obsolete rows. The database can contain such rows if

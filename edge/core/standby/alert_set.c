@@ -1,5 +1,6 @@
 #include "edge/core/standby/alert_set.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "edge/core/standby/standby_internal.h"
 
@@ -56,18 +57,18 @@ void standby_alert_set_write(struct json_writer *w, const char *key,
     json_close_array(w);
 }
 
-bool standby_alert_set_merge(struct standby_alert_set *l, struct json_object *o, const char *key,
-                             struct now now)
+bool standby_alert_set_merge(struct standby_alert_set *l, const struct json_view *o,
+                             const char *key, struct now now)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
     bool changed = false;
 
-    if (json_get_array(o, key, &list, NULL) < 0)
+    if (JSON_GET(o, NULL, INTO_ARRAY(key, &list)) < 0)
         return false;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         uint64_t id;
 
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &id))
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &id))
             changed |= standby_alert_set_add(l, id, now);
     }
     return changed;

@@ -6,7 +6,7 @@
 
 #include "common/base/now.h"
 
-struct json_object;
+struct json_view;
 struct json_writer;
 
 struct standby_alert_set { /* Alerts of one incident, in the order in which they were added. */
@@ -28,8 +28,8 @@ bool standby_alert_set_has(struct standby_alert_set *l, uint64_t firing_id, int6
 void standby_alert_set_write(struct json_writer *w, const char *key,
                              const struct standby_alert_set *l);
 /* Adds the firing IDs in the JSON array `key` of `o` to the set. Returns whether any were added. */
-bool standby_alert_set_merge(struct standby_alert_set *l, struct json_object *o, const char *key,
-                             struct now now);
+bool standby_alert_set_merge(struct standby_alert_set *l, const struct json_view *o,
+                             const char *key, struct now now);
 
 struct standby_fingerprints {
     uint64_t *v;

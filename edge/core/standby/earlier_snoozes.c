@@ -1,5 +1,6 @@
 #include "edge/core/standby/earlier_snoozes.h"
 
+#include "common/base/json/json_fields.h"
 #include "edge/core/standby/standby_internal.h"
 
 static void remove_at(struct standby_incident *i, size_t n)
@@ -98,33 +99,33 @@ void standby_snoozes_write(struct json_writer *w, const struct standby_incident 
     json_close_array(w);
 }
 
-static void read_alerts(struct json_object *o, struct standby_fingerprints *ret)
+static void read_alerts(const struct json_view *o, struct standby_fingerprints *ret)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
     uint64_t fp;
 
-    (void)!json_get_array(o, "alerts", &list, NULL);
-    JSON_EACH (list, it) {
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &fp) &&
+    (void)!JSON_GET(o, NULL, INTO_ARRAY("alerts", &list));
+    JSON_VIEW_EACH (list, it) {
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &fp) &&
             ret->n < STANDBY_FIRINGS_MAX)
             *VEC_PUSH(ret) = fp;
     }
     standby_fingerprints_sort(ret);
 }
 
-void standby_snoozes_read(struct standby_incident *i, struct json_object *record)
+void standby_snoozes_read(struct standby_incident *i, const struct json_view *record)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
     standby_snoozes_drop(i, TIME_NEVER);
-    (void)!json_get_array(record, "snoozes", &list, NULL);
-    JSON_EACH (list, it) {
+    (void)!JSON_GET(record, NULL, INTO_ARRAY("snoozes", &list));
+    JSON_VIEW_EACH (list, it) {
         struct standby_earlier_snooze *s;
         struct standby_ack ack;
 
-        if (!standby_snooze_read(it.o, &i->r.ack, &ack))
+        if (!standby_snooze_read(it, &i->r.ack, &ack))
             continue;
         s = add(i, &ack, i->ack_mono_ms - (i->r.ack.at_wall_ms - ack.at_wall_ms));
-        read_alerts(it.o, &s->alerts);
+        read_alerts(it, &s->alerts);
     }
 }

@@ -8,7 +8,7 @@
 #include "common/base/now.h"
 
 struct ack;
-struct json_object;
+struct json_view;
 struct json_writer;
 struct standby_earlier_snooze;
 struct standby_incident;
@@ -22,4 +22,4 @@ const struct standby_earlier_snooze *standby_snoozes_find(const struct standby_i
                                                           uint64_t fp);
 /* Writes and reads the record's field "snoozes". Reading replaces the list. */
 void standby_snoozes_write(struct json_writer *w, const struct standby_incident *i);
-void standby_snoozes_read(struct standby_incident *i, struct json_object *record);
+void standby_snoozes_read(struct standby_incident *i, const struct json_view *record);

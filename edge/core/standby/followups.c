@@ -269,25 +269,26 @@ void tracked_page_add(struct standby *s, struct standby_incident *i,
     tracked_page_store(add_page(&s->followups, i, r, at_mono_ms, out), out);
 }
 
-bool tracked_page_read(struct json_object *o, struct tracked_page_row *ret)
+bool tracked_page_read(const struct json_view *o, struct tracked_page_row *ret)
 {
-    struct json_object *alerts = NULL;
+    const struct json_view *alerts = NULL;
 
     if (JSON_GET_FIELDS(o, fields, ret, NULL) != 0 || ret->incident[0] == '\0')
         return false;
     if (ret->last_sent > NOTICE_ACKNOWLEDGED && ret->last_sent != NOTICE_RESOLVED)
         return false;
-    if (json_get_array(o, "alerts", &alerts, NULL) != 0)
+    if (JSON_GET(o, NULL, INTO_ARRAY("alerts", &alerts)) != 0)
         return false;
-    JSON_EACH (alerts, it) {
-        if (ret->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
-            str_to_hex_u64(json_str(it.o), &ret->alerts[ret->alerts_n]))
+    JSON_VIEW_EACH (alerts, it) {
+        if (ret->alerts_n < FOLLOWUP_ALERTS_MAX && json_view_is(it, JSON_STRING) &&
+            str_to_hex_u64(it->text, &ret->alerts[ret->alerts_n]))
             ret->alerts_n++;
     }
     return true;
 }
 
-static void restore_page(struct standby *s, struct str key, struct json_object *o, struct now now)
+static void restore_page(struct standby *s, struct str key, const struct json_view *o,
+                         struct now now)
 {
     struct tracked_page_row r = {0};
     struct standby_incident *i;
@@ -303,11 +304,11 @@ static void restore_page(struct standby *s, struct str key, struct json_object *
 
 void standby_followups_restore(struct standby *s, const struct row_op *row, struct now now)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
 
-    if (json_parse_object(row->value, &o, NULL) == 0)
+    if (json_view_parse_object(row->value, scratch, &o, NULL) == 0)
         restore_page(s, row->key, o, now);
-    json_object_put(o);
 }
 
 static void yield_recipient(struct edge *e, struct standby_incident *i,

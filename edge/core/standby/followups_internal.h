@@ -105,7 +105,7 @@ void tracked_page_add(struct standby *s, struct standby_incident *i,
 /* Writes the row's members into an open object. */
 void tracked_page_write(struct json_writer *w, const struct tracked_page_row *r);
 /* Returns false if the row is malformed. *ret must be zeroed. */
-bool tracked_page_read(struct json_object *o, struct tracked_page_row *ret);
+bool tracked_page_read(const struct json_view *o, struct tracked_page_row *ret);
 /* Records that the receiver has received the follow-up p->event, or may have received it. */
 void tracked_page_record_sent(struct followup_message *p, struct now now, struct out *out);
 

@@ -125,9 +125,10 @@ static void handle_pause(struct standby *s, struct now now)
 
 int standby_gossip_receive(struct edge *e, const struct received_part *in, struct out *out)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct standby *s = edge_standby(e);
     struct str data = in->part.data, site = STR_EMPTY, group = STR_EMPTY;
-    struct json_object *o = NULL, *records = NULL, *deferrals = NULL;
+    const struct json_view *o = NULL, *records = NULL, *deferrals = NULL;
     size_t signature_n = data.n > STANDBY_SIGNATURE_N && data.p[0] != '{' ? STANDBY_SIGNATURE_N : 0;
     struct str text = str_sub(data, signature_n, data.n);
     bool is_signed = standby_signature_is_valid(s, text, str_sub(data, 0, signature_n)),
@@ -137,7 +138,7 @@ int standby_gossip_receive(struct edge *e, const struct received_part *in, struc
 
     if (s->key[0] != '\0' && !is_signed) {
         s->count.forged++;
-    } else if (json_parse_object(text, &o, NULL) < 0 ||
+    } else if (json_view_parse_object(text, scratch, &o, NULL) < 0 ||
                JSON_GET(o, NULL, INTO("site", &site), INTO("group", &group), INTO("ask", &asks),
                         INTO("pause", &pause), INTO_ARRAY("records", &records),
                         INTO_ARRAY("held", &deferrals)) < 0) {
@@ -145,16 +146,15 @@ int standby_gossip_receive(struct edge *e, const struct received_part *in, struc
     } else if (federation(e) != NULL && str_eq(site, federation(e)->site) &&
                str_eq(group, edge_options(e)->group) && federation(e)->standby.steps_n > 0) {
         s->peer_has_key = signature_n > 0;
-        JSON_EACH (records, it)
-            (void)standby_merge(e, it.o, is_signed, in->now, out);
+        JSON_VIEW_EACH (records, it)
+            (void)standby_merge(e, it, is_signed, in->now, out);
         deferrals = is_signed ? deferrals : NULL;
-        JSON_EACH (deferrals, it)
-            standby_merge_deferral(s, it.o, in->now);
+        JSON_VIEW_EACH (deferrals, it)
+            standby_merge_deferral(s, it, in->now);
         if (is_signed && pause)
             handle_pause(s, in->now);
         if (asks)
             resend_all(s);
     }
-    json_object_put(o);
     return r;
 }

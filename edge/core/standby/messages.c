@@ -274,23 +274,24 @@ void standby_page_log_write(struct json_writer *w, const struct standby_incident
     write_pages(w, i, true);
 }
 
-static void restore_pages(struct standby_incident *i, struct json_object *record, bool unconfirmed)
+static void restore_pages(struct standby_incident *i, const struct json_view *record,
+                          bool unconfirmed)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
-    if (json_get_array(record, standby_page_list_name(unconfirmed), &list, NULL) < 0)
+    if (JSON_GET(record, NULL, INTO_ARRAY(standby_page_list_name(unconfirmed), &list)) < 0)
         return;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct standby_sent_page p;
 
-        if (!standby_sent_page_read(it.o, &p))
+        if (!standby_sent_page_read(it, &p))
             continue;
         p.unconfirmed = unconfirmed;
         standby_page_log_add(i, &p);
     }
 }
 
-void standby_page_log_restore(struct standby_incident *i, struct json_object *record)
+void standby_page_log_restore(struct standby_incident *i, const struct json_view *record)
 {
     restore_pages(i, record, false);
     restore_pages(i, record, true);

@@ -13,7 +13,7 @@
 
 struct edge;
 struct edge_config;
-struct json_object;
+struct json_view;
 struct out;
 struct standby_incident;
 struct standby_sent_page;
@@ -59,7 +59,7 @@ bool standby_spacing_merge(struct standby_incident *i, const struct json_view *r
 
 void standby_page_log_add(struct standby_incident *i, const struct standby_sent_page *p);
 void standby_page_log_write(struct json_writer *w, const struct standby_incident *i);
-void standby_page_log_restore(struct standby_incident *i, struct json_object *record);
+void standby_page_log_restore(struct standby_incident *i, const struct json_view *record);
 
 /* Returns the URL of an incident or a digest, whose `view` is "incidents" or "digests", for a page
  * to `user`, which is "" for a shared receiver. The URL includes a key if there is a user and the

@@ -56,14 +56,14 @@ size_t standby_write_deferrals(struct standby *s, struct now now, struct json_wr
     return n;
 }
 
-void standby_merge_deferral(struct standby *s, struct json_object *o, struct now now)
+void standby_merge_deferral(struct standby *s, const struct json_view *o, struct now now)
 {
     struct str id = STR_EMPTY, title = STR_EMPTY;
     struct standby_incident *i;
     int64_t for_ms = 0;
     bool changed;
 
-    if (!json_object_is_type(o, json_type_object) ||
+    if (!json_view_is(o, JSON_OBJECT) ||
         JSON_GET(o, NULL, INTO("incident", &id), INTO("title", &title), INTO("for_ms", &for_ms)) <
             0 ||
         !standby_id_valid(id))

@@ -8,7 +8,7 @@
 
 #include "common/base/now.h"
 
-struct json_object;
+struct json_view;
 struct json_writer;
 struct standby;
 struct standby_incident;
@@ -20,4 +20,4 @@ void standby_defer(struct standby *s, struct standby_incident *i, uint64_t firin
  * number, or one more than the limit per message if some did not fit. */
 size_t standby_write_deferrals(struct standby *s, struct now now, struct json_writer *w);
 /* Merges an element of the `held` array of a peer's message. */
-void standby_merge_deferral(struct standby *s, struct json_object *o, struct now now);
+void standby_merge_deferral(struct standby *s, const struct json_view *o, struct now now);

@@ -1,5 +1,6 @@
 #include "edge/core/standby/page_records.h"
 
+#include "common/base/json/json_fields.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/messages.h"
 
@@ -75,19 +76,18 @@ void standby_page_records_write(struct json_writer *w, const struct standby_inci
     json_close_array(w);
 }
 
-void standby_page_records_restore(struct standby_incident *i, struct json_object *row,
+void standby_page_records_restore(struct standby_incident *i, const struct json_view *row,
                                   struct now now)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
-    if (json_get_array(row, "sending", &list, NULL) < 0)
+    if (JSON_GET(row, NULL, INTO_ARRAY("sending", &list)) < 0)
         return;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct page_record *r = xcalloc(1, sizeof(*r));
-        struct json_object *entry = NULL;
+        const struct json_view *entry = json_view_find(it, STR("page"));
 
-        if (!json_object_object_get_ex(it.o, "page", &entry) ||
-            !standby_sent_page_read(entry, &r->entry) || !tracked_page_read(it.o, &r->row)) {
+        if (!standby_sent_page_read(entry, &r->entry) || !tracked_page_read(it, &r->row)) {
             free(r);
             continue;
         }

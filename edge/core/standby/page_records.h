@@ -26,7 +26,7 @@ void standby_page_record_finish(struct standby *s, struct standby_incident *i,
 void standby_page_record_free(struct standby_incident *i, struct page_record *r);
 
 void standby_page_records_write(struct json_writer *w, const struct standby_incident *i);
-void standby_page_records_restore(struct standby_incident *i, struct json_object *row,
+void standby_page_records_restore(struct standby_incident *i, const struct json_view *row,
                                   struct now now);
 /* Logs and tracks the restored pages as unconfirmed. */
 void standby_page_records_recover(struct standby *s, struct standby_incident *i, struct out *out);

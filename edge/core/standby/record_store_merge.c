@@ -261,39 +261,35 @@ static void restore_pause(struct standby_incident *i, const struct json_view *re
 
 /* Merges the messages of a record, and the firings that its acknowledgement covers. An earlier
  * acknowledgement that has timed out must not pass its firings on to the current one. */
-static bool merge_facts(struct standby *s, struct standby_incident *i, struct json_object *o,
+static bool merge_facts(struct standby *s, struct standby_incident *i, const struct json_view *o,
                         const struct standby_ack *ack, bool knew_ack, bool is_stored,
                         struct now now)
 {
-    struct arena *scratch CLEARED_ARENA = arena_new(0);
     bool has_ended = ack->timeout_ms > 0 && ack->at_wall_ms + ack->timeout_ms <= now.wall_ms;
     bool is_current = strcmp(ack->id, i->r.ack.id) == 0, changed = false;
     struct message_facts messages = {0};
-    const struct json_view *record;
 
-    if (json_view_parse_object(json_plain_text(o), scratch, &record, NULL) < 0)
-        return false;
     if (is_stored) {
-        standby_firings_restore(i, record, now);
-        restore_pause(i, record, now);
+        standby_firings_restore(i, o, now);
+        restore_pause(i, o, now);
     }
     if (is_current && !knew_ack)
         standby_snoozes_read(i, o);
     if (ack->id[0] != '\0' && (!has_ended || is_current)) {
         changed = standby_alert_set_merge(&i->covered, o, "covered", now);
-        if (standby_ack_merge(i, record, is_current && !knew_ack) || changed) {
+        if (standby_ack_merge(i, o, is_current && !knew_ack) || changed) {
             s->reviewed_high = 0;
             s->review_mono_ms = now.mono_ms;
         }
     }
-    changed |= standby_spacing_merge(i, record, now);
-    message_facts_read(record, &messages);
+    changed |= standby_spacing_merge(i, o, now);
+    message_facts_read(o, &messages);
     changed |= message_facts_merge(&i->facts.messages, &messages);
     message_facts_clear(&messages);
     return changed;
 }
 
-struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bool is_trusted,
+struct standby_incident *standby_merge(struct edge *e, const struct json_view *o, bool is_trusted,
                                        struct now now, struct out *out)
 {
     struct standby *s = edge_standby(e);
@@ -322,7 +318,7 @@ struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bo
     changed = standby_merge_step_and_answer(e, i, &r, now, out);
     if (is_trusted && (changed || r.generation >= i->r.generation)) {
         changed |= standby_notes_merge(&i->notes, o);
-        changed |= digest_records_read_object(o, &i->digests);
+        changed |= digest_records_read(o, &i->digests);
     }
     changed |= is_trusted && merge_facts(s, i, o, &r.ack, knew_ack, out == NULL, now);
     if (is_trusted && is_same_step(&r, mono_of(r.step_wall_ms, now), i) &&
@@ -337,10 +333,11 @@ struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bo
 
 void standby_restore_record(struct edge *e, const struct row_op *row, struct now now)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct standby_incident *i;
 
-    if (json_parse_object(row->value, &o, NULL) < 0)
+    if (json_view_parse_object(row->value, scratch, &o, NULL) < 0)
         return;
     i = standby_merge(e, o, true, now, NULL);
     if (i != NULL) {
@@ -350,5 +347,4 @@ void standby_restore_record(struct edge *e, const struct row_op *row, struct now
         standby_page_log_restore(i, o);
         standby_page_records_restore(i, o, now);
     }
-    json_object_put(o);
 }

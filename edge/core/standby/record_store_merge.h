@@ -44,5 +44,5 @@ bool standby_merge_step_and_answer(struct edge *e, struct standby_incident *i,
  * if the record is invalid or there are too many incidents. Of an untrusted record, only the steps
  * are accepted, so that edges without a site key still take turns, but a forged acknowledgement
  * cannot stop the pages. */
-struct standby_incident *standby_merge(struct edge *e, struct json_object *o, bool is_trusted,
+struct standby_incident *standby_merge(struct edge *e, const struct json_view *o, bool is_trusted,
                                        struct now now, struct out *out);

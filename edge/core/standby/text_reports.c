@@ -133,19 +133,18 @@ void standby_texts_write(struct json_writer *w, const struct standby_texts *l)
     json_close_array(w);
 }
 
-bool standby_texts_merge(struct standby_texts *l, struct json_object *record)
+bool standby_texts_merge(struct standby_texts *l, const struct json_view *record)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
     bool changed = false;
 
-    if (json_get_array(record, "texts", &list, NULL) < 0)
+    if (JSON_GET(record, NULL, INTO_ARRAY("texts", &list)) < 0)
         return false;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct standby_text text = {0};
 
-        if (JSON_GET(it.o, NULL, INTO_HEX("to", &text.destination),
-                     INTO("at_ms", &text.sent_wall_ms), INTO("tried_ms", &text.tried_wall_ms),
-                     INTO("delivered", &text.delivered),
+        if (JSON_GET(it, NULL, INTO_HEX("to", &text.destination), INTO("at_ms", &text.sent_wall_ms),
+                     INTO("tried_ms", &text.tried_wall_ms), INTO("delivered", &text.delivered),
                      INTO("undelivered", &text.undelivered)) == 0)
             changed |= standby_texts_add(l, &text);
     }

@@ -7,7 +7,7 @@
 
 struct edge;
 struct incident_facts;
-struct json_object;
+struct json_view;
 struct json_writer;
 struct out;
 struct receiver_integration;
@@ -35,4 +35,4 @@ int64_t standby_texts_review(const struct edge *e, const struct standby_texts *l
                              struct out *out);
 
 void standby_texts_write(struct json_writer *w, const struct standby_texts *l);
-bool standby_texts_merge(struct standby_texts *l, struct json_object *record);
+bool standby_texts_merge(struct standby_texts *l, const struct json_view *record);

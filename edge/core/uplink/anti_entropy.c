@@ -91,37 +91,36 @@ struct repair {
     size_t overruled;
 };
 
-static bool parse_entry(struct json_object *o, struct have *ret)
+static bool parse_entry(const struct json_view *o, struct have *ret)
 {
-    struct json_object *fp, *epoch, *seq;
+    const struct json_view *fp, *epoch, *seq;
 
-    if (!json_object_is_type(o, json_type_array) || json_object_array_length(o) != 3)
+    if (!json_view_is(o, JSON_ARRAY) || json_view_count(o) != 3)
         return false;
-    fp = json_object_array_get_idx(o, 0);
-    epoch = json_object_array_get_idx(o, 1);
-    seq = json_object_array_get_idx(o, 2);
-    if (!json_object_is_type(fp, json_type_string) || !json_object_is_type(epoch, json_type_int) ||
-        !json_object_is_type(seq, json_type_int) || !str_to_hex_u64(json_str(fp), &ret->fp))
+    fp = &o->v[0];
+    epoch = &o->v[1];
+    seq = &o->v[2];
+    if (!json_view_is(fp, JSON_STRING) || !json_view_is_integer(epoch) ||
+        !json_view_is_integer(seq) || !str_to_hex_u64(fp->text, &ret->fp))
         return false;
-    ret->epoch = json_object_get_uint64(epoch);
-    ret->seq = json_object_get_uint64(seq);
+    ret->epoch = json_view_clamped_u64(epoch);
+    ret->seq = json_view_clamped_u64(seq);
     return true;
 }
 
-static bool parse_remote_alerts(struct repair *r, struct json_object *have)
+static bool parse_remote_alerts(struct repair *r, const struct json_view *have)
 {
-    json_object_object_foreach(have, key, list)
-    {
+    JSON_VIEW_EACH (have, list) {
         uint64_t bucket;
 
-        if (!str_to_u64(str_from(key), &bucket) || bucket >= DIGEST_BUCKETS ||
-            !json_object_is_type(list, json_type_array))
+        if (!str_to_u64(list->key, &bucket) || bucket >= DIGEST_BUCKETS ||
+            !json_view_is(list, JSON_ARRAY))
             return false;
         r->differs[bucket] = true;
-        JSON_EACH (list, it) {
+        JSON_VIEW_EACH (list, it) {
             struct have h;
 
-            if (!parse_entry(it.o, &h) || h.fp % DIGEST_BUCKETS != bucket)
+            if (!parse_entry(it, &h) || h.fp % DIGEST_BUCKETS != bucket)
                 return false;
             *VEC_PUSH(&r->have) = h;
         }
@@ -210,13 +209,13 @@ static void apply_repair(struct uplink *u, struct uplink_node *n, struct repair 
 }
 
 static void handle_mismatch(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                            struct json_object *o, struct now now, struct out *out)
+                            const struct json_view *o, struct now now, struct out *out)
 {
     struct repair r = {.u = u, .high = sent->high};
-    struct json_object *have = NULL;
+    const struct json_view *have = NULL;
 
     n->count.mismatches++;
-    if (json_get_object(o, "have", &have, NULL) == 0 && have != NULL &&
+    if (JSON_GET(o, NULL, INTO_OBJECT("have", &have)) == 0 && have != NULL &&
         parse_remote_alerts(&r, have)) {
         spool_each_firing(u->spool, check_local_alert, &r);
         collect_suspects(&r);
@@ -233,7 +232,7 @@ void digest_answered(struct uplink *u, struct uplink_node *n, const struct chann
                      const struct engine_delivery *d, struct now now, struct out *out)
 {
     struct channel *c = &n->channels[CHANNEL_DIGEST];
-    struct json_object *o = d->status == 200 ? uplink_answer(u, n, d->body, out) : NULL;
+    const struct json_view *o = d->status == 200 ? uplink_answer(u, n, d->body, out) : NULL;
     bool match = false, was_total = n->digest_as_total;
 
     n->digest_as_total = false;
@@ -245,18 +244,17 @@ void digest_answered(struct uplink *u, struct uplink_node *n, const struct chann
         c->next_ms = now.mono_ms + DIGEST_AFTER_LOSS_MS;
     if (o == NULL || sent->epoch != spool_epoch(u->spool)) {
         c->fails = d->status == 200 ? 0 : c->fails + 1;
-    } else if (json_object_object_get(o, "match") == NULL) {
+    } else if (json_view_find(o, STR("match")) == NULL) {
         /* The node could not compare because rows were in flight, so retry soon. */
         c->next_ms = now.mono_ms + 5 * MS_PER_S;
-    } else if (json_get_bool(o, "match", &match, NULL) == 0 && !match) {
+    } else if (JSON_GET(o, NULL, INTO("match", &match)) == 0 && !match) {
         handle_mismatch(u, n, sent, o, now, out);
         n->lost = n->lost == UINT64_MAX ? spool_high(u->spool) : n->lost;
     } else {
         VEC_CLEAR(&n->suspects);
         n->lost = 0;
-        (void)!json_get_bool(o, "totals", &n->digest_as_total, NULL);
+        (void)!JSON_GET(o, NULL, INTO("totals", &n->digest_as_total));
     }
     if (was_total && !match)
         c->next_ms = now.mono_ms; /* Only the buckets can show which alerts differ. */
-    json_object_put(o);
 }

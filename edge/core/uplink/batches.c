@@ -26,10 +26,10 @@ static uint64_t max_seq(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static bool get_number(struct json_object *list, size_t i, uint64_t *ret)
+static bool get_number(const struct json_view *list, size_t i, uint64_t *ret)
 {
-    struct json_object *o = json_object_array_get_idx(list, i);
-    int64_t v = json_object_is_type(o, json_type_int) ? json_object_get_int64(o) : -1;
+    const struct json_view *o = &list->v[i];
+    int64_t v = json_view_is_integer(o) ? json_view_clamped_i64(o) : -1;
 
     if (v < 0)
         return false;
@@ -37,9 +37,9 @@ static bool get_number(struct json_object *list, size_t i, uint64_t *ret)
     return true;
 }
 
-static bool parse_position(struct json_object *o, uint64_t taken, struct position *ret)
+static bool parse_position(const struct json_view *o, uint64_t taken, struct position *ret)
 {
-    struct json_object *live = NULL;
+    const struct json_view *live = NULL;
 
     *ret = (struct position){.taken = taken};
     if (JSON_GET(o, NULL, INTO("epoch", &ret->epoch), INTO("cursor", &ret->cursor),
@@ -48,7 +48,7 @@ static bool parse_position(struct json_object *o, uint64_t taken, struct positio
         return false;
     if (live == NULL)
         return true;
-    return json_object_array_length(live) == 2 && get_number(live, 0, &ret->window_from) &&
+    return json_view_count(live) == 2 && get_number(live, 0, &ret->window_from) &&
            get_number(live, 1, &ret->window_to) && ret->window_from <= ret->window_to;
 }
 
@@ -195,17 +195,17 @@ static void apply_position(struct uplink *u, struct uplink_node *n, const struct
 
 /* Records which row kinds the node supports. If it supports a new kind, the rows of that kind are
  * queued again, because the node has only received voids for them. */
-static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_object *o,
+static void learn_kinds(struct uplink *u, struct uplink_node *n, const struct json_view *o,
                         struct now now, struct out *out)
 {
     struct spool_rejected *r = &n->rejected, before = *r;
-    struct json_object *kinds = NULL;
+    const struct json_view *kinds = NULL;
 
-    if (json_get_array(o, "kinds", &kinds, NULL) < 0 || kinds == NULL)
+    if (JSON_GET(o, NULL, INTO_ARRAY("kinds", &kinds)) < 0 || kinds == NULL)
         return;
     r->kinds_n = 0;
-    JSON_EACH (kinds, it) {
-        struct str kind = json_object_is_type(it.o, json_type_string) ? json_str(it.o) : STR_EMPTY;
+    JSON_VIEW_EACH (kinds, it) {
+        struct str kind = json_view_is(it, JSON_STRING) ? it->text : STR_EMPTY;
 
         if (kind.n <= SPOOL_KIND_CHARS && r->kinds_n < SPOOL_KINDS_MAX &&
             !spool_knows_kind(r, kind))
@@ -227,7 +227,7 @@ bool lanes_node_lost_rows(struct uplink_node *n)
 }
 
 bool lanes_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                    struct json_object *o, struct now now, struct out *out)
+                    const struct json_view *o, struct now now, struct out *out)
 {
     struct position p;
 
@@ -430,7 +430,7 @@ bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, stru
 /* ---- responses ---- */
 
 static void handle_need_base(struct uplink *u, struct uplink_node *n, struct channel *c,
-                             const struct channel *sent, struct json_object *o, struct now now,
+                             const struct channel *sent, const struct json_view *o, struct now now,
                              struct out *out)
 {
     struct position p;
@@ -453,13 +453,13 @@ static void handle_need_base(struct uplink *u, struct uplink_node *n, struct cha
         apply_position(u, n, sent, &p, true, now, out);
 }
 
-static void handle_fenced(struct uplink *u, struct uplink_node *n, struct json_object *o,
+static void handle_fenced(struct uplink *u, struct uplink_node *n, const struct json_view *o,
                           struct now now, struct out *out)
 {
     uint64_t epoch = 0;
 
     n->count.fenced++;
-    if (json_get_u64(o, "epoch", &epoch, NULL) < 0 || epoch > INT64_MAX) {
+    if (JSON_GET(o, NULL, INTO("epoch", &epoch)) < 0 || epoch > INT64_MAX) {
         u->count.bad_answers++;
         return;
     }
@@ -546,7 +546,7 @@ static void demote_to_backlog(const struct uplink *u, struct uplink_node *n,
 
 static void handle_rejection(struct uplink *u, struct uplink_node *n, struct channel *c,
                              const struct channel *sent, const struct engine_delivery *d,
-                             struct json_object *o, struct now now, struct out *out)
+                             const struct json_view *o, struct now now, struct out *out)
 {
     struct str error = STR_EMPTY, detail = STR_EMPTY;
     uint64_t seq = 0;
@@ -554,7 +554,7 @@ static void handle_rejection(struct uplink *u, struct uplink_node *n, struct cha
 
     if (JSON_GET(o, NULL, INTO("error", &error), INTO("detail", &detail)) < 0)
         error = STR("?");
-    (void)!json_get_u64(o, "seq", &seq, NULL);
+    (void)!JSON_GET(o, NULL, INTO("seq", &seq));
     if (d->status == 403)
         n->count.foreign++;
     else if (d->status == 422)
@@ -591,7 +591,7 @@ static void handle_rejection(struct uplink *u, struct uplink_node *n, struct cha
 }
 
 static void handle_success(struct uplink *u, struct uplink_node *n, struct channel *c,
-                           const struct channel *sent, struct json_object *o, struct now now,
+                           const struct channel *sent, const struct json_view *o, struct now now,
                            struct out *out)
 {
     bool understood = true;
@@ -611,12 +611,12 @@ void lanes_answered(struct uplink *u, struct uplink_node *n, enum channel_kind k
                     struct out *out)
 {
     struct channel *c = &n->channels[kind];
-    struct json_object *o = uplink_answer(u, n, d->body, out);
+    const struct json_view *o = uplink_answer(u, n, d->body, out);
     struct str error = STR_EMPTY;
 
     if (o != NULL && d->status == 200) {
         handle_success(u, n, c, sent, o, now, out);
-    } else if (o != NULL && d->status == 409 && json_get_str(o, "error", &error, NULL) == 0) {
+    } else if (o != NULL && d->status == 409 && JSON_GET(o, NULL, INTO("error", &error)) == 0) {
         if (str_eq_c(error, "fenced"))
             handle_fenced(u, n, o, now, out);
         else
@@ -624,5 +624,4 @@ void lanes_answered(struct uplink *u, struct uplink_node *n, enum channel_kind k
     } else {
         handle_rejection(u, n, c, sent, d, o, now, out);
     }
-    json_object_put(o);
 }

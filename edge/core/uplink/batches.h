@@ -4,13 +4,13 @@
 
 #include "edge/core/uplink/uplink_internal.h"
 
-struct json_object;
+struct json_view;
 struct out;
 
 /* Updates the node's position in this edge's stream from the response `o`. Returns false if the
  * response is malformed. */
 bool lanes_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                    struct json_object *o, struct now now, struct out *out);
+                    const struct json_view *o, struct now now, struct out *out);
 /* Resets the node's position in the stream, after the epoch has been raised. */
 void lanes_forget(struct uplink_node *n);
 int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);

@@ -119,13 +119,13 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
                            : min_i64(c->next_ms, orphaned_alerts_next_ms(&n->orphaned));
 }
 
-static bool parse_token(struct json_object *o, const struct uplink_node *n,
+static bool parse_token(const struct json_view *o, const struct uplink_node *n,
                         struct edge_duty_token *ret)
 {
-    struct json_object *token = NULL;
+    const struct json_view *token = NULL;
     struct str node = STR_EMPTY, boot = STR_EMPTY;
 
-    if (json_get_object(o, "token", &token, NULL) < 0 || token == NULL ||
+    if (JSON_GET(o, NULL, INTO_OBJECT("token", &token)) < 0 || token == NULL ||
         JSON_GET(token, NULL, INTO("node", &node), INTO("boot", &boot),
                  INTO("mono_ms", &ret->mono_ms)) < 0)
         return false;
@@ -139,12 +139,12 @@ static bool parse_token(struct json_object *o, const struct uplink_node *n,
 /* Parses one entry of "streams". Returns false if it is malformed or the stream is not live. Older
  * global nodes omit "grants", in which case the stream is assumed to grant paging duty to the
  * node. */
-static bool parse_other(struct json_object *o, struct edge_duty_other *ret, bool *ret_grants)
+static bool parse_other(const struct json_view *o, struct edge_duty_other *ret, bool *ret_grants)
 {
     struct str node = STR_EMPTY, holder = STR_EMPTY;
     bool live = false, grants = true;
 
-    if (!json_object_is_type(o, json_type_object) ||
+    if (!json_view_is(o, JSON_OBJECT) ||
         JSON_GET(o, NULL, INTO("node", &node), INTO("holder", &holder), INTO("live", &live),
                  INTO("grants", &grants)) < 0)
         return false;
@@ -161,22 +161,22 @@ static bool parse_other(struct json_object *o, struct edge_duty_other *ret, bool
 /* Reads the node's view of the site's other edges. Records the live edge with the lowest name,
  * whether any edge grants paging duty to the node, and whether such an edge sorts before this
  * one. */
-static void read_streams(struct uplink *u, struct uplink_node *n, struct json_object *o,
+static void read_streams(struct uplink *u, struct uplink_node *n, const struct json_view *o,
                          struct now now)
 {
     size_t at = uplink_index(u, n);
     struct edge_duty_node *node = &u->duty.nodes[at];
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
     n->lowest = (struct edge_duty_other){0};
     node->granted_by_earlier_edge = node->granted_by_other_edge = false;
-    if (json_get_array(o, "streams", &list, NULL) < 0)
+    if (JSON_GET(o, NULL, INTO_ARRAY("streams", &list)) < 0)
         return;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct edge_duty_other other;
         bool grants;
 
-        if (!parse_other(it.o, &other, &grants) || strcmp(other.node, u->node) == 0)
+        if (!parse_other(it, &other, &grants) || strcmp(other.node, u->node) == 0)
             continue;
         node->granted_by_other_edge |= grants;
         node->granted_by_earlier_edge |= grants && strcmp(other.node, u->node) < 0;
@@ -209,7 +209,7 @@ static void update_lowest_edge(struct uplink *u, const struct uplink_node *newes
 /* Measures the node's clock offset from a heartbeat response. Older global nodes do not report
  * their time. */
 static void measure_clock(const struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                          struct json_object *o, struct now now)
+                          const struct json_view *o, struct now now)
 {
     int64_t wall_ms = 0, corrected_ms = 0, one_way_ms = (now.mono_ms - sent->sent_ms) / 2;
 
@@ -231,7 +231,7 @@ void heartbeat_note_storage(struct edge_duty_node *node, bool failing, struct ou
 }
 
 static bool handle_response(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                            struct json_object *o, struct now now, struct out *out)
+                            const struct json_view *o, struct now now, struct out *out)
 {
     struct edge_duty_token token;
     bool released = false, vacant = false, short_lease = false, connected = !n->known;
@@ -255,7 +255,7 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
         orphaned_alerts_read(&n->orphaned, o, sent->sent_ms);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
-    n->accepts_snapshots = (capabilities_read_object(o) & CAN_SNAPSHOTS) != 0;
+    n->accepts_snapshots = (capabilities_read(o) & CAN_SNAPSHOTS) != 0;
     u->duty.nodes[uplink_index(u, n)].needs_heartbeat |= wants_hub_sites && !n->wants_hub_sites;
     n->wants_hub_sites = wants_hub_sites;
     measure_clock(u, n, sent, o, now);
@@ -270,7 +270,7 @@ void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct c
 {
     struct channel *c = &n->channels[CHANNEL_HEARTBEAT];
     int64_t interval = u->config->heartbeat_ms;
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
 
     if (d->outcome == SEND_NOT_SENT && n->echoed)
         edge_duty_echo_not_sent(&u->duty);
@@ -292,5 +292,4 @@ void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct c
         update_lowest_edge(u, n);
     }
     n->echoed = false;
-    json_object_put(o);
 }

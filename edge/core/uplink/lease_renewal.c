@@ -43,7 +43,7 @@ void renewal_delivered(struct uplink *u, struct uplink_node *n, const struct cha
     /* A time from before the node's restart must not be combined with its new boot ID. */
     if (d->outcome != SEND_ANSWERED || d->status != 200 || node->boot_at_ms > sent->sent_ms)
         return;
-    o = uplink_answer_view(u, n, d->body, out);
+    o = uplink_answer(u, n, d->body, out);
     if (o == NULL ||
         JSON_GET(o, NULL, INTO("mono_ms", &token_mono_ms), INTO("yielded", &yielded),
                  INTO("storage_failing", &storage_failing)) < 0 ||

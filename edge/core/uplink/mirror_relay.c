@@ -120,7 +120,7 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
                          const struct engine_delivery *d, struct now now, struct out *out)
 {
     struct channel *c = &n->channels[CHANNEL_POLL];
-    const struct json_view *o = d->status == 200 ? uplink_answer_view(u, n, d->body, out) : NULL;
+    const struct json_view *o = d->status == 200 ? uplink_answer(u, n, d->body, out) : NULL;
     const struct json_view *list = NULL;
     uint64_t epoch = 0, upto = 0, probe = 0;
     bool moved, released = false;
@@ -206,7 +206,7 @@ static bool read_receipt(struct uplink *u, struct uplink_node *n, const struct e
     bool receipt = false, invited = n->invites_offers;
 
     if (d->outcome == SEND_ANSWERED && d->status == 200)
-        o = uplink_answer_view(u, n, d->body, out);
+        o = uplink_answer(u, n, d->body, out);
     if (o == NULL)
         return false;
     n->invites_offers = false;

@@ -8,34 +8,33 @@
 void orphaned_alerts_clear(struct orphaned_alerts *o)
 {
     arena_free(o->arena);
-    json_object_put(o->json);
     *o = (struct orphaned_alerts){.hash = o->hash};
 }
 
-void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response,
+void orphaned_alerts_read(struct orphaned_alerts *o, const struct json_view *response,
                           int64_t asked_mono_ms)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
     orphaned_alerts_clear(o);
-    if (json_get_array(response, "orphaned", &list, NULL) < 0 || list == NULL) {
+    if (JSON_GET(response, NULL, INTO_ARRAY("orphaned", &list)) < 0 || list == NULL) {
         o->hash = 0;
         return;
     }
     o->arena = arena_new(0);
-    o->json = json_object_get(list);
     o->v = ARENA_ARRAY(o->arena, struct orphaned_alert, ORPHANED_ALERTS_MAX);
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct orphaned_alert a = {0};
-        struct json_object *labels = NULL;
+        const struct json_view *labels = NULL;
         struct str fp = STR_EMPTY;
         int64_t ago_ms = -1;
 
-        if (o->n < ORPHANED_ALERTS_MAX && json_object_is_type(it.o, json_type_object) &&
-            JSON_GET(it.o, NULL, INTO("fp", &fp), INTO("ended_ago_ms", &ago_ms),
+        if (o->n < ORPHANED_ALERTS_MAX && json_view_is(it, JSON_OBJECT) &&
+            JSON_GET(it, NULL, INTO("fp", &fp), INTO("ended_ago_ms", &ago_ms),
                      INTO_OBJECT("labels", &labels)) == 0 &&
             labels != NULL && str_to_hex_u64(fp, &a.fp) &&
-            labels_read_json(labels, o->arena, &a.labels, NULL) == 0) {
+            labels_read_view(labels, o->arena, &a.labels)) {
+            a.labels = labels_copy(o->arena, a.labels); /* The list outlives the response. */
             a.ended_mono_ms = ago_ms >= 0 && ago_ms < INT64_MAX / 2 ? asked_mono_ms - ago_ms : 0;
             o->v[o->n++] = a;
         }

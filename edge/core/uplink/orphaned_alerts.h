@@ -6,7 +6,7 @@
 #include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
-struct json_object;
+struct json_view;
 struct json_writer;
 struct out;
 
@@ -23,8 +23,7 @@ typedef void (*orphan_check_fn)(struct orphaned_alert *a, struct now now, struct
                                 void *arg);
 
 struct orphaned_alerts {
-    struct arena *arena;      /* Owns the list, or is NULL if the node has sent none. */
-    struct json_object *json; /* Owns the strings of the labels. */
+    struct arena *arena; /* Owns the list, or is NULL if the node has sent none. */
     struct orphaned_alert *v;
     size_t n;
     uint64_t hash; /* Identifies the result of the last check. */
@@ -33,7 +32,7 @@ struct orphaned_alerts {
 
 void orphaned_alerts_clear(struct orphaned_alerts *o);
 /* Replaces the list with the one in a heartbeat response. */
-void orphaned_alerts_read(struct orphaned_alerts *o, struct json_object *response,
+void orphaned_alerts_read(struct orphaned_alerts *o, const struct json_view *response,
                           int64_t asked_mono_ms);
 /* Checks the alerts if that is due. Returns whether the node must be sent a new result. */
 bool orphaned_alerts_check(struct orphaned_alerts *o, orphan_check_fn check, void *arg,

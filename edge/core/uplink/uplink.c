@@ -310,30 +310,16 @@ void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind
                  .timeout_ms = kind == CHANNEL_POLL ? UPLINK_POLL_TIMEOUT_MS : UPLINK_TIMEOUT_MS});
 }
 
-static void note_bad_answer(struct uplink *u, const struct uplink_node *n, struct out *out)
-{
-    u->count.bad_answers++;
-    OUT_LOG(out, LOG_WARN, "uplink", "invalid response from a global node: expected a JSON object",
-            KV("node", n->name));
-}
-
-struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n, struct str body,
-                                  struct out *out)
-{
-    struct json_object *o = NULL;
-
-    if (json_parse_object(body, &o, NULL) < 0)
-        note_bad_answer(u, n, out);
-    return o;
-}
-
-const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink_node *n,
-                                           struct str body, struct out *out)
+const struct json_view *uplink_answer(struct uplink *u, const struct uplink_node *n,
+                                      struct str body, struct out *out)
 {
     const struct json_view *o = NULL;
 
-    if (json_view_parse_object(body, out_arena(out), &o, NULL) < 0)
-        note_bad_answer(u, n, out);
+    if (json_view_parse_object(body, out_arena(out), &o, NULL) < 0) {
+        u->count.bad_answers++;
+        OUT_LOG(out, LOG_WARN, "uplink",
+                "invalid response from a global node: expected a JSON object", KV("node", n->name));
+    }
     return o;
 }
 

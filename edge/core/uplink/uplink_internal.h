@@ -14,7 +14,6 @@
 #include "edge/core/uplink/uplink.h"
 
 struct edge_mirrors;
-struct json_object;
 struct out;
 struct spool;
 
@@ -254,12 +253,8 @@ void channel_hold(struct channel *c, int64_t ms, struct now now);
 uint64_t uplink_custody_cursor(const struct uplink *u);
 void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, struct now now,
                         struct out *out);
-/* Parses a response body as a JSON object, which the caller releases with json_object_put. If the
- * body is not an object, counts and logs the error and returns NULL. */
-struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n, struct str body,
-                                  struct out *out);
-/* Parses a possibly large response body as a JSON object in the output's arena. If the body is not
- * an object, counts and logs the error and returns NULL. */
-const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink_node *n,
-                                           struct str body, struct out *out);
+/* Parses a response body as a JSON object in the output's arena. If the body is not an object,
+ * counts and logs the error and returns NULL. */
+const struct json_view *uplink_answer(struct uplink *u, const struct uplink_node *n,
+                                      struct str body, struct out *out);
 size_t uplink_index(const struct uplink *u, const struct uplink_node *n);

@@ -79,7 +79,7 @@ static void store(const struct known_user *u, struct out *out)
     out_put(out, GLOBAL_ROW_META, key, json_finish(w));
 }
 
-bool departed_users_restore(struct global *g, struct str row_key, struct json_object *o)
+bool departed_users_restore(struct global *g, struct str row_key, const struct json_view *o)
 {
     struct str name = str_sub(row_key, strlen(KNOWN_USER_ROW_PREFIX), row_key.n);
     int64_t absent_ms = 0;

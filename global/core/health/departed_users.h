@@ -10,11 +10,12 @@
 #define KNOWN_USER_ROW_PREFIX "known-user/"
 
 struct global;
-struct json_object;
+struct json_view;
 
 struct departed_users *departed_users_new(void);
 void departed_users_free(struct global *g);
-MUST_CHECK bool departed_users_restore(struct global *g, struct str row_key, struct json_object *o);
+MUST_CHECK bool departed_users_restore(struct global *g, struct str row_key,
+                                       const struct json_view *o);
 /* Returns the next wake-up time. */
 int64_t departed_users_run(struct global *g, struct out *out);
 /* Returns whether the files have recently lost a user whose name collides with the login. */

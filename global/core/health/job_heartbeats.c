@@ -193,24 +193,24 @@ static void merge_failure(struct global *g, struct monitor *m, const struct job_
     node_status_changed(g);
 }
 
-void job_heartbeats_merge(struct global *g, struct json_object *status)
+void job_heartbeats_merge(struct global *g, const struct json_view *status)
 {
-    struct json_object *heartbeats = NULL, *failures = NULL;
+    const struct json_view *heartbeats = NULL, *failures = NULL;
 
     (void)!JSON_GET(status, NULL, INTO_OBJECT("heartbeats", &heartbeats),
                     INTO_OBJECT("failures", &failures));
     for (size_t i = 0; i < node_modules(g)->job_heartbeats->n; i++) {
         struct monitor *m = &node_modules(g)->job_heartbeats->v[i];
-        struct json_object *failure = NULL;
+        const struct json_view *failure = NULL;
         struct job_failure other = {0};
 
         if (m->rule == NULL)
             continue;
-        if (failures != NULL && json_get_object(failures, m->name, &failure, NULL) == 0 &&
+        if (failures != NULL && JSON_GET(failures, NULL, INTO_OBJECT(m->name, &failure)) == 0 &&
             failure != NULL && JSON_GET_FIELDS(failure, failure_fields, &other, NULL) < 0)
             other = (struct job_failure){0};
         if (heartbeats != NULL)
-            (void)!json_get_i64(heartbeats, m->name, &other.success_ms, NULL);
+            (void)!JSON_GET(heartbeats, NULL, INTO(m->name, &other.success_ms));
         if (other.success_ms > 0)
             merge_heartbeat(g, m, other.success_ms);
         merge_failure(g, m, &other);

@@ -8,7 +8,7 @@
 #include "common/core/engine/engine.h"
 
 struct global;
-struct json_object;
+struct json_view;
 struct json_writer;
 struct metrics;
 struct monitors;
@@ -33,7 +33,7 @@ int64_t job_heartbeats_run(struct global *g, struct out *out);
  * edges. Writes at most `room` bytes. */
 void job_heartbeats_write(struct global *g, struct json_writer *w, size_t room);
 /* Merges the heartbeats and failures from another node's status mirror. */
-void job_heartbeats_merge(struct global *g, struct json_object *status);
+void job_heartbeats_merge(struct global *g, const struct json_view *status);
 
 /* Handle GET /api/v1/heartbeats and POST /api/v1/heartbeats/NAME. */
 void job_heartbeats_list(struct global *g, const struct engine_request *r, struct out *out);

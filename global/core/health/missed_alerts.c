@@ -105,7 +105,7 @@ static void forget(struct missed_alerts *t, struct missed *x, struct out *out)
 }
 
 /* The wait begins again, because the edges must upload their standby records again. */
-bool missed_alerts_restore(struct global *g, struct str row_key, struct json_object *o)
+bool missed_alerts_restore(struct global *g, struct str row_key, const struct json_view *o)
 {
     struct str key = str_sub(row_key, strlen(MISSED_ROW_PREFIX), row_key.n);
     struct str site = STR_EMPTY, standby = STR_EMPTY, team = STR_EMPTY, text = STR_EMPTY;

@@ -18,14 +18,14 @@
 #define MISSED_ROW_PREFIX "missed/"
 
 struct global;
-struct json_object;
+struct json_view;
 struct report;
 struct missed_alerts;
 struct out;
 
 struct missed_alerts *missed_alerts_new(void);
 void missed_alerts_free(struct global *g);
-bool missed_alerts_restore(struct global *g, struct str row_key, struct json_object *o);
+bool missed_alerts_restore(struct global *g, struct str row_key, const struct json_view *o);
 /* Call this when a row has resolved the report, before its incident is updated. */
 void missed_alerts_note(struct global *g, const struct report *report, struct out *out);
 /* Raises and resolves the alarms. Returns the next wake-up time. */

@@ -59,16 +59,16 @@ void absence_notices_free(struct global *g)
     free(t);
 }
 
-bool absence_notices_restore(struct global *g, struct json_object *row)
+bool absence_notices_restore(struct global *g, const struct json_view *row)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
     if (JSON_GET(row, NULL, INTO_ARRAY("conflicts", &list)) < 0)
         return false;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct seen_conflict c = {0};
 
-        if (JSON_GET_FIELDS(it.o, fields, &c, NULL) < 0)
+        if (JSON_GET_FIELDS(it, fields, &c, NULL) < 0)
             return false;
         *VEC_PUSH(&node_modules(g)->absence_notices->seen) = c;
     }

@@ -13,13 +13,13 @@
 
 struct absence_notices;
 struct global;
-struct json_object;
+struct json_view;
 struct metrics;
 
 struct absence_notices *absence_notices_new(void);
 void absence_notices_free(struct global *g);
 
-bool absence_notices_restore(struct global *g, struct json_object *row);
+bool absence_notices_restore(struct global *g, const struct json_view *row);
 /* Schedules a check. Call it after the overrides or the configuration have changed. */
 void absence_notices_recheck(struct global *g);
 /* Call it once per engine step, before the outboxes run. Returns the monotonic time at which to

@@ -137,10 +137,11 @@ static void publish(struct global *g, const struct override *o, struct out *out)
 
 static bool read_override(struct str body, struct override *ret)
 {
-    struct json_object *o = NULL;
-    bool ok = json_parse_object(body, &o, NULL) == 0 && JSON_GET_FIELDS(o, fields, ret, NULL) == 0;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    bool ok = json_view_parse_object(body, scratch, &o, NULL) == 0 &&
+              JSON_GET_FIELDS(o, fields, ret, NULL) == 0;
 
-    json_object_put(o);
     if (!ok || ret->id[0] == '\0' || ret->starts_wall_ms >= ret->ends_wall_ms)
         return false;
     if (override_is_absence_record(ret))

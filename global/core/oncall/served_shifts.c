@@ -108,21 +108,21 @@ static struct rota rota_of_position(const struct global *g, const struct shift_l
 
 /* ---- rows ---- */
 
-static bool read_shifts(struct shift_log *p, struct json_object *row)
+static bool read_shifts(struct shift_log *p, const struct json_view *row)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
     if (JSON_GET(row, NULL, INTO_ARRAY("shifts", &list)) < 0)
         return false;
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         *VEC_PUSH(p) = (struct served_shift){0};
-        if (JSON_GET_FIELDS(it.o, fields, last_shift(p), NULL) < 0 || last_shift(p)->users == NULL)
+        if (JSON_GET_FIELDS(it, fields, last_shift(p), NULL) < 0 || last_shift(p)->users == NULL)
             return false;
     }
     return p->n > 0;
 }
 
-bool served_shifts_restore(struct global *g, struct str key, struct json_object *row)
+bool served_shifts_restore(struct global *g, struct str key, const struct json_view *row)
 {
     struct served_shifts *t = node_modules(g)->served_shifts;
     struct shift_log *p = position_add(t, str_sub(key, strlen(SERVED_ROW_PREFIX), key.n));

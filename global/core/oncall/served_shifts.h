@@ -34,7 +34,7 @@ struct served_positions { /* Sorted by name. */
 
 struct served_shifts *served_shifts_new(void);
 void served_shifts_free(struct global *g);
-bool served_shifts_restore(struct global *g, struct str key, struct json_object *row);
+bool served_shifts_restore(struct global *g, struct str key, const struct json_view *row);
 /* Call this when the configuration or an override changes. */
 void served_shifts_recheck(struct global *g);
 /* Records a limited number of shifts. Returns the monotonic time at which to call it again. */

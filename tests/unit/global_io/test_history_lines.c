@@ -23,7 +23,6 @@ struct world {
     struct history_repeats *repeats;
     struct now now;
     struct json_object *answer;
-    struct json_object *texts; /* Owns the strings that the labels borrow. */
 };
 
 static void setup(struct world *w)
@@ -31,8 +30,7 @@ static void setup(struct world *w)
     *w = (struct world){.folder = temp_dir_new(),
                         .arena = arena_new(0),
                         .repeats = history_repeats_new(),
-                        .now = clock_now(),
-                        .texts = json_object_new_array()};
+                        .now = clock_now()};
     assert_int_equal(loop_new(&w->loop), 0);
     w->history = history_new(w->loop, &(struct history_options){.directory = w->folder,
                                                                 .retention_ms = MS_PER_DAY,
@@ -43,7 +41,6 @@ static void setup(struct world *w)
 static void teardown(struct world *w)
 {
     json_object_put(w->answer);
-    json_object_put(w->texts);
     history_free(w->history);
     history_repeats_free(w->repeats);
     loop_free(w->loop);
@@ -86,12 +83,11 @@ static void assert_field(struct json_object *o, const char *key, const char *wan
 
 static struct labels labels_of(struct world *w, const char *json)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct labels l;
 
-    assert_int_equal(json_parse_object(str_from(json), &o, NULL), 0);
-    assert_int_equal(labels_read_json(o, w->arena, &l, NULL), 0);
-    (void)json_object_array_add(w->texts, o);
+    assert_int_equal(json_view_parse_object(str_from(json), w->arena, &o, NULL), 0);
+    assert_true(labels_read_view(o, w->arena, &l));
     return l;
 }
 

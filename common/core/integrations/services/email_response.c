@@ -5,7 +5,7 @@
 
 /* Parses the rejection of one recipient. Returns false if it is malformed or its recipient index is
  * out of range. */
-static bool read_rejection(struct json_object *o, size_t to_n, struct arena *a,
+static bool read_rejection(const struct json_view *o, size_t to_n, struct arena *a,
                            struct email_rejection *ret)
 {
     struct str text = STR_EMPTY;
@@ -21,25 +21,24 @@ static bool read_rejection(struct json_object *o, size_t to_n, struct arena *a,
 
 struct email_reply email_reply_read(const struct engine_delivery *d, size_t to_n, struct arena *a)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct email_reply ret = {.text = str_trim(d->body)};
-    struct json_object *o = NULL, *list = NULL;
+    const struct json_view *o = NULL, *list = NULL;
     struct email_rejection *v;
     size_t n;
 
-    if (d->content_type.n == 0 || !message_parse_response(d, true, &o))
+    if (d->content_type.n == 0 || !message_parse_response(d, true, scratch, &o))
         return ret;
-    if (json_get_array(o, "refused", &list, NULL) == 0 && list != NULL) {
-        n = json_object_array_length(list);
+    if (JSON_GET(o, NULL, INTO_ARRAY("refused", &list)) == 0 && list != NULL) {
+        n = json_view_count(list);
         v = ARENA_ARRAY(a, struct email_rejection, n);
         for (size_t i = 0; i < n; i++)
-            ret.refused_n +=
-                read_rejection(json_object_array_get_idx(list, i), to_n, a, &v[ret.refused_n]);
+            ret.refused_n += read_rejection(&list->v[i], to_n, a, &v[ret.refused_n]);
         ret.refused = v;
     }
     if (!message_response_string(o, "answer", &ret.text))
         ret.text = STR_EMPTY;
     ret.text = arena_str(a, str_trim(ret.text));
-    json_object_put(o);
     return ret;
 }
 

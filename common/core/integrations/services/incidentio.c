@@ -118,11 +118,12 @@ static int incidentio_build(struct integration_call *call, struct engine_send *r
 /* Returns the error details from a JSON response, or an empty string if there are none. */
 static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct str details[3];
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct str ret = STR_EMPTY;
 
-    if (!message_parse_response(d, false, &o))
+    if (!message_parse_response(d, false, scratch, &o))
         return STR_EMPTY;
     if (message_response_string(o, "message", &details[0]) &&
         message_response_string(o, "error", &details[1]) &&
@@ -133,7 +134,6 @@ static struct str error_details(struct integration_call *call, const struct engi
                                 ret.n > 0 ? ": " : "", STR_ARG(details[i]));
         }
     }
-    json_object_put(o);
     return ret;
 }
 

@@ -173,15 +173,15 @@ static struct integration_result invalid_response(struct integration_call *call,
                            "%sJira returned a response in an unexpected format", prefix);
 }
 
-static bool is_object_or_null(struct json_object *o)
+static bool is_object_or_null(const struct json_view *o)
 {
-    return o == NULL || json_object_is_type(o, json_type_object);
+    return o == NULL || json_view_is(o, JSON_OBJECT);
 }
 
-static bool read_status(struct json_object *fields, struct flow *f)
+static bool read_status(const struct json_view *fields, struct flow *f)
 {
-    struct json_object *status = json_find_nocase(fields, "status");
-    struct json_object *category = json_find_nocase(status, "statusCategory");
+    const struct json_view *status = json_view_find_nocase(fields, "status");
+    const struct json_view *category = json_view_find_nocase(status, "statusCategory");
     struct str key;
 
     if (!is_object_or_null(fields) || !is_object_or_null(status) || !is_object_or_null(category) ||
@@ -194,21 +194,21 @@ static bool read_status(struct json_object *fields, struct flow *f)
 
 /* Reads the first issue of a search response into *f, if there is one. Returns false if the
  * response is malformed. */
-static bool read_issue(struct integration_call *call, struct json_object *response, struct flow *f)
+static bool read_issue(struct integration_call *call, const struct json_view *response,
+                       struct flow *f)
 {
-    struct json_object *list = json_find_nocase(response, "issues"), *first;
+    const struct json_view *list = json_view_find_nocase(response, "issues"), *first;
     struct str key;
 
     if (list == NULL)
         return true;
-    if (!json_object_is_type(list, json_type_array))
+    if (!json_view_is(list, JSON_ARRAY))
         return false;
-    if (json_object_array_length(list) == 0)
+    if (json_view_count(list) == 0)
         return true;
-    first = json_object_array_get_idx(list, 0);
-    if (first == NULL || !json_object_is_type(first, json_type_object) ||
-        !message_response_string(first, "key", &key) || key.n == 0 ||
-        !read_status(json_find_nocase(first, "fields"), f))
+    first = &list->v[0];
+    if (!json_view_is(first, JSON_OBJECT) || !message_response_string(first, "key", &key) ||
+        key.n == 0 || !read_status(json_view_find_nocase(first, "fields"), f))
         return false;
     f->found = true;
     f->raw_key = arena_str(call->arena, key);
@@ -253,10 +253,11 @@ static struct integration_result after_search(struct integration_call *call, str
                                               const struct engine_delivery *d,
                                               struct engine_send *next)
 {
-    struct json_object *response = NULL;
-    bool good = message_parse_response(d, true, &response) && read_issue(call, response, f);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *response = NULL;
+    bool good =
+        message_parse_response(d, true, scratch, &response) && read_issue(call, response, f);
 
-    json_object_put(response);
     if (!good)
         return invalid_response(call, "failed to look up existing issues: ");
     if (!f->found && !f->firing)
@@ -340,15 +341,15 @@ static struct integration_result after_write(struct integration_call *call, stru
 
 /* Stores the ID of the first transition named f->transition in *ret, which is left unchanged if
  * there is none. Returns false if the response is malformed. */
-static bool read_transition(struct json_object *response, const struct flow *f, struct str *ret)
+static bool read_transition(const struct json_view *response, const struct flow *f, struct str *ret)
 {
-    struct json_object *list = json_find_nocase(response, "transitions");
+    const struct json_view *list = json_view_find_nocase(response, "transitions");
     bool found = false;
 
-    if (list != NULL && !json_object_is_type(list, json_type_array))
+    if (list != NULL && !json_view_is(list, JSON_ARRAY))
         return false;
-    for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
-        struct json_object *o = json_object_array_get_idx(list, i);
+    JSON_VIEW_EACH (list, it) {
+        const struct json_view *o = json_view_nonnull(it);
         struct str id, name;
 
         if (!is_object_or_null(o) || !message_response_string(o, "id", &id) ||
@@ -379,12 +380,13 @@ static struct integration_result after_transitions(struct integration_call *call
                                                    const struct engine_delivery *d,
                                                    struct engine_send *next)
 {
-    struct json_object *response = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *response = NULL;
     struct str id = STR_EMPTY;
-    bool good = message_parse_response(d, true, &response) && read_transition(response, f, &id);
+    bool good =
+        message_parse_response(d, true, scratch, &response) && read_transition(response, f, &id);
 
     id = arena_str(call->arena, id);
-    json_object_put(response);
     if (!good)
         return invalid_response(call, "");
     if (id.n == 0)

@@ -286,16 +286,16 @@ int pagerduty_build(struct integration_call *call, struct engine_send *ret, stru
 
 static struct str error_details(struct integration_call *call, const struct engine_delivery *d)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct str status, message, errors, ret = STR_EMPTY;
 
-    if (d->status != 400 || !message_parse_response(d, false, &o))
+    if (d->status != 400 || !message_parse_response(d, false, scratch, &o))
         return STR_EMPTY;
     if (message_response_string(o, "status", &status) &&
         message_response_string(o, "message", &message) &&
         message_response_strings(o, "errors", ",", call->arena, &errors))
         ret = arena_fmt(call->arena, STR_FMT ": " STR_FMT, STR_ARG(message), STR_ARG(errors));
-    json_object_put(o);
     return ret;
 }
 

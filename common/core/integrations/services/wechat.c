@@ -1,6 +1,7 @@
 /* The WeCom (WeChat Work) integration. An attempt first requests an access token, unless one is
  * cached, and then sends the message. All templates are rendered before the first request, unlike
  * in Alertmanager, which requests a token even if a template then fails. */
+#include "common/base/json/json_fields.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
@@ -194,17 +195,18 @@ static int wechat_build(struct integration_call *call, struct engine_send *ret, 
 /* ---- responses ---- */
 
 /* Parses a response body that must be a JSON object or null. For null, *ret is NULL. */
-static int parse_response(struct str body, bool ignore_trailing, struct json_object **ret,
-                          struct err *err)
+static int parse_response(struct str body, bool ignore_trailing, struct arena *a,
+                          const struct json_view **ret, struct err *err)
 {
     struct json_opt opt = {.repair_utf8 = true, .ignore_trailing = ignore_trailing};
-    int r = json_parse(body, opt, ret, err);
+    int r = json_view_parse_with(body, opt, a, ret, err);
 
-    if (r == 0 && *ret != NULL && json_object_get_type(*ret) != json_type_object) {
-        json_object_put(*ret);
-        r = err_set(err, -EINVAL, "the response is not a JSON object");
-    }
-    return r;
+    if (r < 0)
+        return r;
+    *ret = json_view_nonnull(*ret);
+    if (*ret != NULL && !json_view_is(*ret, JSON_OBJECT))
+        return err_set(err, -EINVAL, "the response is not a JSON object");
+    return 0;
 }
 
 /* Extracts the access token and its lifetime from the response body. As in Alertmanager, the HTTP
@@ -212,20 +214,20 @@ static int parse_response(struct str body, bool ignore_trailing, struct json_obj
 static int read_token(struct str body, struct arena *a, struct str *ret, int64_t *ret_ms,
                       struct err *err)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct str token = STR_EMPTY;
     int64_t seconds = 0;
-    int r = parse_response(body, true, &o, err);
+    int r = parse_response(body, true, scratch, &o, err);
 
     if (r < 0)
         return r;
     if (o != NULL)
-        r = json_get_str(o, "access_token", &token, err);
-    if (o != NULL && json_get_i64(o, "expires_in", &seconds, NULL) < 0)
+        r = JSON_GET(o, err, INTO("access_token", &token));
+    if (o != NULL && JSON_GET(o, NULL, INTO("expires_in", &seconds)) < 0)
         seconds = 0;
     *ret = arena_str(a, token);
     *ret_ms = seconds > 0 && seconds < TOKEN_MS / MS_PER_S ? seconds * MS_PER_S : TOKEN_MS;
-    json_object_put(o);
     return r;
 }
 
@@ -276,16 +278,16 @@ static struct integration_result handle_token_response(struct integration_call *
 static int read_result(struct str body, struct arena *a, int64_t *ret_code, struct str *ret_text,
                        struct err *err)
 {
-    struct json_object *o = NULL;
-    int r = parse_response(body, false, &o, err);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    int r = parse_response(body, false, scratch, &o, err);
 
     if (r < 0 || o == NULL)
         return r;
-    r = json_get_i64(o, "errcode", ret_code, err);
+    r = JSON_GET(o, err, INTO("errcode", ret_code));
     if (r == 0)
-        r = json_get_str(o, "errmsg", ret_text, err);
+        r = JSON_GET(o, err, INTO("errmsg", ret_text));
     *ret_text = arena_str(a, *ret_text);
-    json_object_put(o);
     return r;
 }
 

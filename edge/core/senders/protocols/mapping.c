@@ -10,25 +10,25 @@
 #define STEPS_PER_TEMPLATE 1000000
 #define ARENA_BYTES_MAX MIB(128)
 
-static struct tv to_value(struct json_object *o, bool for_key, struct arena *a);
+static struct tv to_value(const struct json_view *o, bool for_key, struct arena *a);
 
-static struct tv to_list(struct json_object *o, bool for_key, struct arena *a)
+static struct tv to_list(const struct json_view *o, bool for_key, struct arena *a)
 {
-    struct tv *v = ARENA_ARRAY(a, struct tv, json_object_array_length(o));
+    struct tv *v = ARENA_ARRAY(a, struct tv, json_view_count(o));
     size_t n = 0;
 
-    JSON_EACH (o, it)
-        v[n++] = to_value(it.o, for_key, a);
+    JSON_VIEW_EACH (o, it)
+        v[n++] = to_value(it, for_key, a);
     return tv_list(TVT_LIST, v, n);
 }
 
-static struct tv to_dict(struct json_object *o, bool for_key, struct arena *a)
+static struct tv to_dict(const struct json_view *o, bool for_key, struct arena *a)
 {
-    struct tv_entry *v = ARENA_ARRAY(a, struct tv_entry, json_object_object_length(o));
+    struct tv_entry *v = ARENA_ARRAY(a, struct tv_entry, json_view_count(o));
     size_t n = 0;
 
-    for (struct lh_entry *it = json_object_get_object(o)->head; it != NULL; it = it->next)
-        v[n++] = (struct tv_entry){str_from(lh_entry_k(it)), to_value(lh_entry_v(it), for_key, a)};
+    JSON_VIEW_EACH (o, it)
+        v[n++] = (struct tv_entry){it->key, to_value(it, for_key, a)};
     return (struct tv){.type = TVT_DICT, .map = {v, tv_map_sort(v, n)}};
 }
 
@@ -42,21 +42,22 @@ static struct tv to_number(double v, bool for_key)
 }
 
 /* The result borrows its strings from `o`. The JSON parser limits the depth of the recursion. */
-static struct tv to_value(struct json_object *o, bool for_key, struct arena *a)
+static struct tv to_value(const struct json_view *o, bool for_key, struct arena *a)
 {
-    switch (json_object_get_type(o)) {
-    case json_type_boolean:
-        return tv_bool(json_object_get_boolean(o));
-    case json_type_int: /* Unsigned 64-bit IDs become strings, so that they stay distinct. */
-        return json_object_get_uint64(o) > INT64_MAX ? tv_str(str_from(json_object_get_string(o)))
-                                                     : tv_int(json_object_get_int64(o));
-    case json_type_double:
-        return to_number(json_object_get_double(o), for_key);
-    case json_type_string:
-        return tv_str(json_str(o));
-    case json_type_array:
+    switch (o->kind) {
+    case JSON_BOOL:
+        return tv_bool(o->truth);
+    case JSON_NUMBER:
+        if (!json_view_is_integer(o))
+            return to_number(json_view_double(o), for_key);
+        /* Unsigned 64-bit IDs become strings, so that they stay distinct. */
+        return json_view_clamped_u64(o) > INT64_MAX ? tv_str(json_view_format(o, a))
+                                                    : tv_int(json_view_clamped_i64(o));
+    case JSON_STRING:
+        return tv_str(o->text);
+    case JSON_ARRAY:
         return to_list(o, for_key, a);
-    case json_type_object:
+    case JSON_OBJECT:
         return to_dict(o, for_key, a);
     default:
         return (struct tv){.type = TVT_NIL};
@@ -121,7 +122,7 @@ static int map_action(struct sender_request *q, struct tv data, struct sender_ev
     return 0;
 }
 
-static int map_event(struct sender_request *q, struct json_object *o, struct sender_event *ev)
+static int map_event(struct sender_request *q, const struct json_view *o, struct sender_event *ev)
 {
     const struct sender_mapping *m = q->sender->mapping;
     struct tv data = to_value(o, false, q->arena);
@@ -147,7 +148,7 @@ static int map_event(struct sender_request *q, struct json_object *o, struct sen
     return 0;
 }
 
-int sender_mapping_parse(struct sender_request *q, struct json_object *body)
+int sender_mapping_parse(struct sender_request *q, const struct json_view *body)
 {
     struct str path, name;
     bool is_list;
@@ -158,15 +159,15 @@ int sender_mapping_parse(struct sender_request *q, struct json_object *body)
                        "this sender has no \"mapping\" in the edge's configuration");
     path = q->sender->mapping->events;
     while (path.n > 0 && str_split(&path, '.', &name))
-        body = json_find_nocase(body, arena_str(q->arena, name).p);
-    is_list = json_object_is_type(body, json_type_array);
-    if (!is_list && !json_object_is_type(body, json_type_object))
+        body = json_view_find_nocase(body, arena_str(q->arena, name).p);
+    is_list = json_view_is(body, JSON_ARRAY);
+    if (!is_list && !json_view_is(body, JSON_OBJECT))
         return err_set(
             &q->err, -EINVAL,
             "expected a JSON object or a list of events; check \"events\" in the mapping");
-    rc = sender_request_reserve(q, is_list ? json_object_array_length(body) : 1);
+    rc = sender_request_reserve(q, is_list ? json_view_count(body) : 1);
     for (size_t i = 0; i < q->events_n && rc == 0; i++) {
-        rc = map_event(q, is_list ? json_object_array_get_idx(body, i) : body, &q->events[i]);
+        rc = map_event(q, is_list ? &body->v[i] : body, &q->events[i]);
         if (arena_bytes(q->arena) > ARENA_BYTES_MAX)
             rc = err_set(&q->err, -E2BIG, "the mapping produces too much text for this request");
     }

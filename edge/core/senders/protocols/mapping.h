@@ -4,4 +4,4 @@
 #include "edge/core/senders/protocols/protocol.h"
 
 /* The `parse` function of protocol_json. */
-MUST_CHECK int sender_mapping_parse(struct sender_request *q, struct json_object *body);
+MUST_CHECK int sender_mapping_parse(struct sender_request *q, const struct json_view *body);

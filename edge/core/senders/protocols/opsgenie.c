@@ -81,7 +81,8 @@ int opsgenie_identify(struct sender_request *q, struct str identifier, struct se
 }
 
 /* Reads the fields that both a new alert and an update can have. */
-static int parse_texts(struct sender_request *q, struct json_object *body, struct sender_event *ev)
+static int parse_texts(struct sender_request *q, const struct json_view *body,
+                       struct sender_event *ev)
 {
     struct str priority = sender_json_text(body, "priority", q->arena);
 
@@ -95,7 +96,8 @@ static int parse_texts(struct sender_request *q, struct json_object *body, struc
     return 0;
 }
 
-static int parse_create(struct sender_request *q, struct json_object *body, struct sender_event *ev)
+static int parse_create(struct sender_request *q, const struct json_view *body,
+                        struct sender_event *ev)
 {
     static const char *const annotations[] = {"note", "tags", "responders"};
     struct arena *a = q->arena;
@@ -116,11 +118,11 @@ static int parse_create(struct sender_request *q, struct json_object *body, stru
         if (!str_eq_c(text, "[]"))
             sender_event_annotate(ev, str_from(annotations[i]), text, a);
     }
-    sender_json_annotate(ev, json_find_nocase(body, "details"), a);
+    sender_json_annotate(ev, json_view_find_nocase(body, "details"), a);
     return 0;
 }
 
-static int parse_alert(struct sender_request *q, struct json_object *body)
+static int parse_alert(struct sender_request *q, const struct json_view *body)
 {
     struct str identifier = opsgenie_path_after(q->http, OPSGENIE_ALERTS_PATH),
                name = STR("create");
@@ -140,11 +142,11 @@ static int parse_alert(struct sender_request *q, struct json_object *body)
     if (ev->action == SENDER_UPDATE && parse_texts(q, body, ev) < 0)
         return -EINVAL;
     if (str_eq_c(name, "details"))
-        sender_json_annotate(ev, json_find_nocase(body, "details"), q->arena);
+        sender_json_annotate(ev, json_view_find_nocase(body, "details"), q->arena);
     return opsgenie_identify(q, identifier, ev);
 }
 
-static int parse_ping(struct sender_request *q, struct json_object *body UNUSED)
+static int parse_ping(struct sender_request *q, const struct json_view *body UNUSED)
 {
     struct sender_event *ev = sender_request_single(q);
 

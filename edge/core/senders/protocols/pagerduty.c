@@ -13,7 +13,7 @@ static int require(struct sender_request *q, struct str value, const char *name)
     return str_trim(value).n > 0 ? 0 : err_set(&q->err, -EINVAL, "'%s' is missing or blank", name);
 }
 
-static int parse_action(struct sender_request *q, struct json_object *body,
+static int parse_action(struct sender_request *q, const struct json_view *body,
                         const char *action_field, const char *key_field)
 {
     struct sender_event *ev = q->events;
@@ -37,22 +37,22 @@ static int parse_action(struct sender_request *q, struct json_object *body,
     return ev->action == SENDER_TRIGGER ? 0 : require(q, ev->dedup_key, key_field);
 }
 
-static void add_links(struct sender_event *ev, struct json_object *body, const char *field,
+static void add_links(struct sender_event *ev, const struct json_view *body, const char *field,
                       struct arena *a)
 {
-    struct json_object *list = json_find_nocase(body, field);
+    const struct json_view *list = json_view_find_nocase(body, field);
     struct buf b = BUF_EMPTY;
 
-    JSON_EACH (json_object_is_type(list, json_type_array) ? list : NULL, it) {
-        struct str url = sender_json_text(it.o, "href", a);
+    JSON_VIEW_EACH (json_view_is(list, JSON_ARRAY) ? list : NULL, it) {
+        struct str url = sender_json_text(it, "href", a);
 
-        buf_add_str(&b, url.n > 0 ? url : sender_json_text(it.o, "src", a));
+        buf_add_str(&b, url.n > 0 ? url : sender_json_text(it, "src", a));
         buf_add_char(&b, '\n');
     }
     sender_event_annotate(ev, str_from(field), str_trim(buf_take(&b, a)), a);
 }
 
-static void add_client(struct sender_event *ev, struct json_object *body, struct arena *a)
+static void add_client(struct sender_event *ev, const struct json_view *body, struct arena *a)
 {
     ev->url = sender_json_text(body, "client_url", a);
     sender_event_annotate(ev, STR("client"), sender_json_text(body, "client", a), a);
@@ -66,7 +66,7 @@ static int check_severity(struct sender_request *q, struct str severity)
 }
 
 /* A client whose alerts may never get a resolve, such as tocsin-mail, asks for this check. */
-static int check_resolve_after(struct sender_request *q, struct json_object *body)
+static int check_resolve_after(struct sender_request *q, const struct json_view *body)
 {
     if (q->sender->resolve_after_ms > 0 ||
         !str_eq_c(sender_json_text(body, "require_resolve_after", q->arena), "true"))
@@ -75,10 +75,10 @@ static int check_resolve_after(struct sender_request *q, struct json_object *bod
                    "the alert might never resolve; set resolve_after in the sender's entry");
 }
 
-static int parse_v2(struct sender_request *q, struct json_object *body)
+static int parse_v2(struct sender_request *q, const struct json_view *body)
 {
     static const char *const labels[] = {"source", "component", "group", "class"};
-    struct json_object *payload = json_find_nocase(body, "payload");
+    const struct json_view *payload = json_view_find_nocase(body, "payload");
     struct sender_event *ev = sender_request_single(q);
     struct arena *a = q->arena;
     int rc = parse_action(q, body, "event_action", "dedup_key");
@@ -93,7 +93,7 @@ static int parse_v2(struct sender_request *q, struct json_object *body)
     add_links(ev, body, "links", a);
     add_links(ev, body, "images", a);
     sender_event_annotate(ev, STR("timestamp"), sender_json_text(payload, "timestamp", a), a);
-    sender_json_annotate(ev, json_find_nocase(payload, "custom_details"), a);
+    sender_json_annotate(ev, json_view_find_nocase(payload, "custom_details"), a);
     if (require(q, ev->summary, "payload.summary") < 0 ||
         require(q, sender_json_text(payload, "source", a), "payload.source") < 0 ||
         check_resolve_after(q, body) < 0)
@@ -101,14 +101,14 @@ static int parse_v2(struct sender_request *q, struct json_object *body)
     return check_severity(q, ev->severity);
 }
 
-static int parse_change(struct sender_request *q, struct json_object *body)
+static int parse_change(struct sender_request *q, const struct json_view *body)
 {
     sender_request_single(q)->action = SENDER_IGNORE;
-    return require(q, sender_json_text(json_find_nocase(body, "payload"), "summary", q->arena),
+    return require(q, sender_json_text(json_view_find_nocase(body, "payload"), "summary", q->arena),
                    "payload.summary");
 }
 
-static int parse_v1(struct sender_request *q, struct json_object *body)
+static int parse_v1(struct sender_request *q, const struct json_view *body)
 {
     struct sender_event *ev = sender_request_single(q);
     int rc = parse_action(q, body, "event_type", "incident_key");
@@ -118,15 +118,15 @@ static int parse_v1(struct sender_request *q, struct json_object *body)
     ev->summary = sender_json_text(body, "description", q->arena);
     add_client(ev, body, q->arena);
     add_links(ev, body, "contexts", q->arena);
-    sender_json_annotate(ev, json_find_nocase(body, "details"), q->arena);
+    sender_json_annotate(ev, json_view_find_nocase(body, "details"), q->arena);
     return require(q, ev->summary, "description");
 }
 
 /* An integration URL accepts the events of either version. */
-static int parse_any(struct sender_request *q, struct json_object *body)
+static int parse_any(struct sender_request *q, const struct json_view *body)
 {
-    return json_find_nocase(body, "event_action") == NULL &&
-                   json_find_nocase(body, "event_type") != NULL
+    return json_view_find_nocase(body, "event_action") == NULL &&
+                   json_view_find_nocase(body, "event_type") != NULL
                ? parse_v1(q, body)
                : parse_v2(q, body);
 }

@@ -7,28 +7,28 @@
 
 #include <errno.h>
 
-static struct str text_of(struct json_object *v, struct arena *a)
+static struct str text_of(const struct json_view *v, struct arena *a)
 {
     if (v == NULL)
         return STR_EMPTY;
-    if (json_object_is_type(v, json_type_string))
-        return arena_str(a, json_str(v));
-    return arena_str(a, json_plain_text(v));
+    if (json_view_is(v, JSON_STRING))
+        return arena_str(a, v->text);
+    return json_view_format(v, a);
 }
 
-struct str sender_json_text(struct json_object *o, const char *key, struct arena *a)
+struct str sender_json_text(const struct json_view *o, const char *key, struct arena *a)
 {
-    return text_of(json_find_nocase(o, key), a);
+    return text_of(json_view_find_nocase(o, key), a);
 }
 
-void sender_json_annotate(struct sender_event *ev, struct json_object *details, struct arena *a)
+void sender_json_annotate(struct sender_event *ev, const struct json_view *details, struct arena *a)
 {
-    if (!json_object_is_type(details, json_type_object)) {
+    if (!json_view_is(details, JSON_OBJECT)) {
         sender_event_annotate(ev, STR("details"), text_of(details, a), a);
         return;
     }
-    for (struct lh_entry *it = json_object_get_object(details)->head; it != NULL; it = it->next)
-        sender_event_annotate(ev, str_from(lh_entry_k(it)), text_of(lh_entry_v(it), a), a);
+    JSON_VIEW_EACH (details, it)
+        sender_event_annotate(ev, it->key, text_of(json_view_nonnull(it), a), a);
 }
 
 int sender_request_reserve(struct sender_request *q, size_t n)
@@ -78,7 +78,7 @@ static enum sender_action configured_action(enum sender_action action,
                                                                              : SENDER_IGNORE;
 }
 
-static enum sender_outcome parse_events(struct sender_request *q, struct json_object *body)
+static enum sender_outcome parse_events(struct sender_request *q, const struct json_view *body)
 {
     int rc = q->protocol->parse(q, body);
 
@@ -99,21 +99,24 @@ static enum sender_outcome parse_events(struct sender_request *q, struct json_ob
 
 #define KEYS_TRIED_MAX 8
 
-static int parse_json(struct sender_request *q, struct str text, struct json_object **ret)
+static int parse_json(struct sender_request *q, struct str text, struct arena *scratch,
+                      const struct json_view **ret)
 {
-    return json_parse(text, (struct json_opt){.repair_utf8 = true}, ret, &q->err);
+    static const struct json_opt opt = {.repair_utf8 = true, .unique_keys = true};
+
+    return json_view_parse_with(text, opt, scratch, ret, &q->err);
 }
 
 /* Only a body with a valid key is repaired. If the repair fails, that key decides whom the alarm
  * pages. */
 static enum sender_outcome parse_body(struct sender_request *q, const struct sender_configs *all,
-                                      struct json_object **ret)
+                                      struct arena *scratch, const struct json_view **ret)
 {
     const struct sender_protocol *p = q->protocol;
     struct str text = q->http->body, rest = text, key;
 
     if (p->ignores_body || http_body_blank(text) ||
-        (text.n <= p->bytes_max && parse_json(q, text, ret) == 0))
+        (text.n <= p->bytes_max && parse_json(q, text, scratch, ret) == 0))
         return SENDER_ACCEPTED;
     for (int n = 0; q->sender == NULL && n < KEYS_TRIED_MAX &&
                     sender_body_next_value(&rest, p->key_field, &key);
@@ -125,29 +128,28 @@ static enum sender_outcome parse_body(struct sender_request *q, const struct sen
         (void)err_set(&q->err, -E2BIG, "the request is larger than %zu KiB", p->bytes_max / 1024);
         return SENDER_TOO_LARGE;
     }
-    return q->sender != NULL && parse_json(q, text, ret) == 0 ? SENDER_ACCEPTED : SENDER_MALFORMED;
+    return q->sender != NULL && parse_json(q, text, scratch, ret) == 0 ? SENDER_ACCEPTED
+                                                                       : SENDER_MALFORMED;
 }
 
 enum sender_outcome sender_request_parse(struct sender_request *q, const struct sender_configs *all)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     const struct sender_protocol *p = q->protocol;
     const struct sender_config *given = q->sender;
-    struct json_object *body = NULL;
+    const struct json_view *body = NULL;
     enum sender_outcome outcome;
 
     if (p->key_field == NULL && !identify(q, all, sender_request_key(q->http, q->arena)))
         return SENDER_UNKNOWN_KEY;
-    outcome = parse_body(q, all, &body);
+    outcome = parse_body(q, all, scratch, &body);
     if (outcome != SENDER_ACCEPTED)
         return outcome;
     if (p->key_field != NULL) /* The search may have found another sender's key in the details. */
         q->sender = given;
-    outcome =
-        p->key_field == NULL || identify(q, all, sender_json_text(body, p->key_field, q->arena))
-            ? parse_events(q, body)
-            : SENDER_UNKNOWN_KEY;
-    json_object_put(body);
-    return outcome;
+    return p->key_field == NULL || identify(q, all, sender_json_text(body, p->key_field, q->arena))
+               ? parse_events(q, body)
+               : SENDER_UNKNOWN_KEY;
 }
 
 struct engine_reply sender_success_reply(const struct sender_request *q)

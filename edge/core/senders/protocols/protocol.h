@@ -11,7 +11,7 @@
 #define SENDER_WEBHOOK_BYTES_MAX MIB(4)
 #define PAGERDUTY_INTEGRATION_PATH "/integration/"
 
-struct json_object;
+struct json_view;
 struct json_writer;
 
 enum sender_outcome {
@@ -44,8 +44,9 @@ struct sender_protocol {
     const char *key_field; /* the member of the body that has the key, or NULL to use the header */
     size_t bytes_max;
     const int *statuses; /* the HTTP status for each outcome */
-    /* Sets q->events, or fails with q->err. `body` is NULL if the request has no body. */
-    int (*parse)(struct sender_request *q, struct json_object *body);
+    /* Sets q->events, or fails with q->err. `body` is NULL if the request has no body. It is freed
+     * after the call, so the events must not borrow its strings. */
+    int (*parse)(struct sender_request *q, const struct json_view *body);
     bool ignores_body;
     /* These functions write the members of the response. */
     void (*write_success)(struct json_writer *w, const struct sender_request *q);
@@ -72,6 +73,7 @@ struct engine_reply sender_error_reply(const struct sender_protocol *p, uint64_t
 MUST_CHECK int sender_request_reserve(struct sender_request *q, size_t n);
 struct sender_event *sender_request_single(struct sender_request *q);
 /* Returns a member as text. Other types than strings are written as JSON, and null is empty. */
-struct str sender_json_text(struct json_object *o, const char *key, struct arena *a);
+struct str sender_json_text(const struct json_view *o, const char *key, struct arena *a);
 /* Adds each member of an object as an annotation. Any other value is added as `details`. */
-void sender_json_annotate(struct sender_event *ev, struct json_object *details, struct arena *a);
+void sender_json_annotate(struct sender_event *ev, const struct json_view *details,
+                          struct arena *a);

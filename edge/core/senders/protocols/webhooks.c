@@ -6,14 +6,14 @@
 
 #include <errno.h>
 
-static int64_t time_of(struct json_object *o, const char *key, struct arena *a)
+static int64_t time_of(const struct json_view *o, const char *key, struct arena *a)
 {
     int64_t wall_ms;
 
     return time_parse(sender_json_text(o, key, a), &wall_ms, NULL) == 0 ? max_i64(wall_ms, 0) : 0;
 }
 
-static int parse_grafana_alert(struct sender_request *q, struct json_object *o,
+static int parse_grafana_alert(struct sender_request *q, const struct json_view *o,
                                struct sender_event *ev)
 {
     static const struct {
@@ -22,15 +22,14 @@ static int parse_grafana_alert(struct sender_request *q, struct json_object *o,
                   {"panelURL", "panel_url"},
                   {"imageURL", "image_url"},
                   {"valueString", "values"}};
-    struct json_object *label_object = json_find_nocase(o, "labels");
+    const struct json_view *label_object = json_view_find_nocase(o, "labels");
     struct arena *a = q->arena;
     struct str status = sender_json_text(o, "status", a);
     struct labels labels;
 
     if (!str_eq_c(status, "firing") && !str_eq_c(status, "resolved"))
         return err_set(&q->err, -EINVAL, "the \"status\" of an alert must be firing or resolved");
-    if (!json_object_is_type(label_object, json_type_object) ||
-        labels_read_json(label_object, a, &labels, NULL) < 0)
+    if (!json_view_is(label_object, JSON_OBJECT) || !labels_read_view(label_object, a, &labels))
         return err_set(&q->err, -EINVAL, "the \"labels\" of an alert must be an object of strings");
     labels = labels_copy(a, labels);
     ev->action = str_eq_c(status, "firing") ? SENDER_TRIGGER : SENDER_RESOLVE;
@@ -43,7 +42,7 @@ static int parse_grafana_alert(struct sender_request *q, struct json_object *o,
     ev->url = sender_json_text(o, "generatorURL", a);
     LABELS_EACH (&labels, it)
         sender_event_label(ev, it->name, it->value, a);
-    sender_json_annotate(ev, json_find_nocase(o, "annotations"), a);
+    sender_json_annotate(ev, json_view_find_nocase(o, "annotations"), a);
     for (size_t i = 0; i < ARRAY_SIZE(extras); i++)
         sender_event_annotate(ev, str_from(extras[i].annotation),
                               sender_json_text(o, extras[i].field, a), a);
@@ -51,18 +50,18 @@ static int parse_grafana_alert(struct sender_request *q, struct json_object *o,
 }
 
 /* An alert that is absent from the list stays open, because Grafana may have truncated the list. */
-static int parse_grafana(struct sender_request *q, struct json_object *body)
+static int parse_grafana(struct sender_request *q, const struct json_view *body)
 {
-    struct json_object *alerts = json_find_nocase(body, "alerts");
+    const struct json_view *alerts = json_view_find_nocase(body, "alerts");
     int rc;
 
-    if (!json_object_is_type(alerts, json_type_array))
+    if (!json_view_is(alerts, JSON_ARRAY))
         return err_set(
             &q->err, -EINVAL,
             "the request has no \"alerts\" list; for a custom payload, use /webhooks/json");
-    rc = sender_request_reserve(q, json_object_array_length(alerts));
+    rc = sender_request_reserve(q, json_view_count(alerts));
     for (size_t i = 0; i < q->events_n && rc == 0; i++)
-        rc = parse_grafana_alert(q, json_object_array_get_idx(alerts, i), &q->events[i]);
+        rc = parse_grafana_alert(q, &alerts->v[i], &q->events[i]);
     return rc;
 }
 

@@ -92,35 +92,35 @@ int64_t peer_mirrors_send(struct edge *e, struct now now, struct out *out)
 
 /* ---- hints ---- */
 
-static bool lists_firing(struct json_object *firings, struct str fp)
+static bool lists_firing(const struct json_view *firings, struct str fp)
 {
-    JSON_EACH (firings, it) {
+    JSON_VIEW_EACH (firings, it) {
         struct str listed = STR_EMPTY;
 
-        if (JSON_GET(it.o, NULL, INTO("fp", &listed)) == 0 && str_eq(listed, fp))
+        if (JSON_GET(it, NULL, INTO("fp", &listed)) == 0 && str_eq(listed, fp))
             return true;
     }
     return false;
 }
 
-static void write_firings(const struct edge *e, struct json_object *firings,
-                          struct json_object *alerts, struct json_writer *w)
+static void write_firings(const struct edge *e, const struct json_view *firings,
+                          const struct json_view *alerts, struct json_writer *w)
 {
     json_key_array(w, "firings");
-    JSON_EACH (firings, it) {
+    JSON_VIEW_EACH (firings, it) {
         struct str fp = STR_EMPTY, id = STR_EMPTY;
         bool covered = false;
 
-        if (JSON_GET(it.o, NULL, INTO("fp", &fp), INTO("id", &id), INTO("covered", &covered)) == 0)
+        if (JSON_GET(it, NULL, INTO("fp", &fp), INTO("id", &id), INTO("covered", &covered)) == 0)
             JSON_OBJECT(w, KV("fp", fp), KV("id", id), kv_bool("peer", true),
                         kv_bool("covered", covered));
     }
-    JSON_EACH (alerts, it) {
+    JSON_VIEW_EACH (alerts, it) {
         struct spool_row row;
         uint64_t fp;
 
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &fp) &&
-            !lists_firing(firings, json_str(it.o)) &&
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &fp) &&
+            !lists_firing(firings, it->text) &&
             spool_newest(uplink_spool(edge_uplink(e)), fp, &row) && row.firing &&
             uplink_row_is_delivered(edge_uplink(e), row.episode))
             JSON_OBJECT(w, KV_HEX("fp", fp),
@@ -134,24 +134,23 @@ static void write_firings(const struct edge *e, struct json_object *firings,
  * firings that a peer has reported. */
 static void write_hint_for_peer(struct str hint, struct json_writer *mirror, void *e)
 {
-    struct json_object *o = NULL, *firings = NULL, *alerts = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *firings = NULL, *alerts = NULL;
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w;
 
-    if (json_parse_object(hint, &o, NULL) == 0 &&
+    if (json_view_parse_unique(hint, scratch, &o, NULL) == 0 &&
         JSON_GET(o, NULL, INTO_ARRAY("firings", &firings), INTO_ARRAY("alerts", &alerts)) == 0) {
         json_begin(&w, &b);
-        json_object_object_foreach(o, key, value)
-        {
-            if (value == NULL || value == firings)
+        JSON_VIEW_EACH (o, it) {
+            if (it->kind == JSON_NULL || it == firings)
                 continue;
-            json_key_str(&w, str_from(key));
-            json_add_raw(&w, json_plain_text(value));
+            json_key_str(&w, it->key);
+            json_add_raw(&w, json_view_format(it, scratch));
         }
         write_firings(e, firings, alerts, &w);
         json_put_str(mirror, "hint", json_end(&w));
     }
-    json_object_put(o);
 }
 
 /* ---- responses ---- */

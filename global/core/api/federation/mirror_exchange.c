@@ -364,23 +364,13 @@ static bool receive_mirrors(struct global *g, const struct engine_request *r,
     return room;
 }
 
-/* Merges the request's "standby" records. The body is parsed a second time into json-c objects,
- * because parts of the records are kept as JSON. The cost is acceptable because such records are
- * rare. */
-static int merge_standby_records(struct global *g, const struct stream *s, struct str text,
+static int merge_standby_records(struct global *g, const struct stream *s,
                                  const struct json_view *body, struct err *err)
 {
     const struct json_view *records = NULL;
-    struct json_object *o = NULL;
     int r = JSON_GET(body, err, INTO_ARRAY("standby", &records));
 
-    if (r < 0 || json_view_count(records) == 0)
-        return r;
-    r = json_parse_object(text, &o, err);
-    if (r == 0)
-        r = standby_merge_journal(g, s, json_object_object_get(o, "standby"), err);
-    json_object_put(o);
-    return r;
+    return r < 0 ? r : standby_merge_journal(g, s, records, err);
 }
 
 /* Returns whether this node receives the mirrors of all live nodes directly. */
@@ -435,7 +425,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     if (s == NULL)
         return;
     if (read_journal(g, body, out_arena(out), &v, &n, &err) < 0 ||
-        merge_standby_records(g, s, r->body, body, &err) < 0) {
+        merge_standby_records(g, s, body, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else if (!receive_mirrors(g, r, v, n, &has_early, out)) {
         global_reject(g, out, r, REJECTED_TOO_MANY_MIRRORS, 503, NULL);

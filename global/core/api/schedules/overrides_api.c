@@ -85,10 +85,10 @@ static const struct json_field override_param_fields[] = {
 };
 
 static const struct restricting_field restricting[] = {
-    {"from", json_type_string,
+    {"from", JSON_STRING,
      "start starts start_at starts_at start_time start_date begin begins since at date from_time "
      "from_date"},
-    {"instead_of", json_type_string, "instead replace replaces replacing for_user original_user"},
+    {"instead_of", JSON_STRING, "instead replace replaces replacing for_user original_user"},
 };
 
 /* Returns whether the override would change who is on call at any time in its range. An override
@@ -197,7 +197,7 @@ static int set_comment(struct override *o, struct str comment, struct err *err)
 
 /* If an equivalent override exists, `o` becomes a copy of it, with a nonzero `n`. */
 static int read_override(const struct global *g, const struct engine_request *r,
-                         const struct schedule *s, struct json_object *json, struct override *o,
+                         const struct schedule *s, const struct json_view *json, struct override *o,
                          struct arena *a, struct err *err)
 {
     struct override_params w = {.swap = false};
@@ -326,19 +326,19 @@ static bool create(struct global *g, const struct engine_request *r, struct over
 
 void override_post(struct global *g, const struct engine_request *r, struct out *out)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     const struct schedule *s = schedule_of_request(g, r, out);
-    struct json_object *json = NULL;
+    const struct json_view *json = NULL;
     struct override o = {.n = 0};
     struct err err;
 
     if (s == NULL || !check_permission(g, r, s, out))
         return;
-    if (json_parse_object(r->body, &json, &err) < 0 ||
+    if (json_view_parse_unique(r->body, scratch, &json, &err) < 0 ||
         read_override(g, r, s, json, &o, out_arena(out), &err) < 0)
         out_reply_error(out, r->id, 400, "%s", err.text);
     else if (create(g, r, &o, o.n == 0 ? 1 : 0, NULL, out))
         reply_override(g, r, &o, -1, out);
-    json_object_put(json);
 }
 
 /* Returns why the user may not cancel the override and the rest of its group, or "". */
@@ -424,7 +424,7 @@ struct group {
 
 /* If the absence is already booked, `ret` becomes a copy of its record, with a nonzero `n`. */
 static int read_absence(const struct global *g, const struct engine_request *r,
-                        struct json_object *json, struct override *ret, struct err *err)
+                        const struct json_view *json, struct override *ret, struct err *err)
 {
     struct str user = STR_EMPTY, from = STR_EMPTY, until = STR_EMPTY, comment = STR_EMPTY;
     int64_t now = node_now(g).wall_ms;
@@ -455,7 +455,7 @@ static int read_absence(const struct global *g, const struct engine_request *r,
 
 /* Returns -EACCES if the user may not change the schedule. */
 static int read_member(const struct global *g, const struct engine_request *r,
-                       struct json_object *json, struct group *group, struct arena *a,
+                       const struct json_view *json, struct group *group, struct arena *a,
                        struct err *err)
 {
     struct override *o = &group->v[group->n++];
@@ -486,29 +486,29 @@ static int read_member(const struct global *g, const struct engine_request *r,
 static bool read_group(const struct global *g, const struct engine_request *r, struct group *ret,
                        struct out *out)
 {
-    static const struct restricting_field dry_run = {"dry_run", json_type_boolean, "preview"};
-    struct json_object *json = NULL, *list = NULL, *absence = NULL;
+    static const struct restricting_field dry_run = {"dry_run", JSON_BOOL, "preview"};
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *json = NULL, *list = NULL, *absence = NULL;
     struct err err;
-    int rc = json_parse_object(r->body, &json, &err);
+    int rc = json_view_parse_unique(r->body, scratch, &json, &err);
 
     *ret =
         (struct group){.v = ARENA_ARRAY(out_arena(out), struct override, OVERRIDE_GROUP_MAX + 1)};
     if (rc == 0)
         rc = JSON_GET(json, &err, INTO_ARRAY("overrides", &list), INTO_OBJECT("absence", &absence));
-    if (rc == 0 && (json_object_object_get_ex(json, "dry_run", NULL) ||
+    if (rc == 0 && (json_view_member(json, STR("dry_run")) != NULL ||
                     misnamed_check(json, &dry_run, 1, &err) < 0))
         rc = err_set(&err, -EINVAL,
                      "for a dry run, send the overrides to /api/v1/overrides/preview");
-    if (rc == 0 && list != NULL && json_object_array_length(list) > OVERRIDE_GROUP_MAX)
+    if (rc == 0 && json_view_count(list) > OVERRIDE_GROUP_MAX)
         rc = err_set(&err, -EINVAL, "too many overrides in one request (maximum %d)",
                      OVERRIDE_GROUP_MAX);
     if (rc == 0 && absence != NULL)
         rc = read_absence(g, r, absence, &ret->absence, &err);
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         if (rc == 0)
-            rc = read_member(g, r, it.o, ret, out_arena(out), &err);
+            rc = read_member(g, r, it, ret, out_arena(out), &err);
     }
-    json_object_put(json);
     if (rc < 0)
         out_reply_error(out, r->id, rc == -EACCES ? 403 : 400, "%s", err.text);
     return rc == 0;

@@ -10,91 +10,81 @@
 
 /* ---- accessors that accept NULL and values of the wrong type ---- */
 
-static struct json_object *member(struct json_object *o, const char *name)
+static const struct json_view *member(const struct json_view *o, const char *name)
 {
-    return json_object_is_type(o, json_type_object) ? json_object_object_get(o, name) : NULL;
+    return json_view_find(o, str_from(name));
 }
 
-static struct json_object *list_of(struct json_object *o, const char *name)
+static const struct json_view *list_of(const struct json_view *o, const char *name)
 {
-    return json_object_is_type(member(o, name), json_type_array) ? member(o, name) : NULL;
-}
-
-static struct str text_of(struct json_object *o, const char *name)
-{
-    return json_object_is_type(member(o, name), json_type_string) ? json_str(member(o, name))
-                                                                  : STR_EMPTY;
-}
-
-static struct str as_json(struct json_object *o)
-{
-    return str_from(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
+    return json_view_is(member(o, name), JSON_ARRAY) ? member(o, name) : NULL;
 }
 
 /* ---- Slack ---- */
 
-static bool read_interaction(struct json_object *o, struct arena *a, struct chat_press *ret)
+static bool read_interaction(const struct json_view *o, struct arena *a, struct chat_press *ret)
 {
-    JSON_EACH (list_of(o, "actions"), it) {
-        if (str_eq_c(text_of(it.o, "block_id"), BUTTONS_SLACK_BLOCK_ID))
-            ret->data = arena_str(a, text_of(it.o, "value"));
+    const struct json_view *actions = list_of(o, "actions");
+
+    JSON_VIEW_EACH (actions, it) {
+        if (str_eq_c(json_view_text(it, "block_id"), BUTTONS_SLACK_BLOCK_ID))
+            ret->data = arena_str(a, json_view_text(it, "value"));
     }
-    ret->user_id = arena_str(a, text_of(member(o, "user"), "id"));
-    ret->reply_to = arena_str(a, text_of(o, "response_url"));
-    ret->message = arena_str(a, as_json(member(o, "message")));
-    ret->message_ts = arena_str(a, text_of(member(o, "container"), "message_ts"));
+    ret->user_id = arena_str(a, json_view_text(member(o, "user"), "id"));
+    ret->reply_to = arena_str(a, json_view_text(o, "response_url"));
+    ret->message = json_view_format_escaped(member(o, "message"), a);
+    ret->message_ts = arena_str(a, json_view_text(member(o, "container"), "message_ts"));
     return ret->data.n == 0 || (ret->user_id.n > 0 && ret->user_id.n <= ID_MAX);
 }
 
 bool slack_press_parse(struct str body, struct arena *a, struct chat_press *ret)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct http_params form = http_query_parse(body, a);
-    struct json_object *o = NULL;
-    bool ok;
+    const struct json_view *o = NULL;
 
     *ret = (struct chat_press){.data = STR_EMPTY};
     if (http_param_get(&form, "ssl_check").n > 0)
         return true;
-    if (json_parse_object(http_param_get(&form, "payload"), &o, NULL) < 0)
+    if (json_view_parse_object(http_param_get(&form, "payload"), scratch, &o, NULL) < 0)
         return false;
-    ok = read_interaction(o, a, ret);
-    json_object_put(o);
-    return ok;
+    return read_interaction(o, a, ret);
 }
 
 bool slack_message_parse(struct str body, struct arena *a, struct slack_message *ret)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct str type;
     bool ok;
 
     *ret = (struct slack_message){.type = SLACK_OTHER};
-    if (json_parse_object(body, &o, NULL) < 0)
+    if (json_view_parse_object(body, scratch, &o, NULL) < 0)
         return false;
-    type = text_of(o, "type");
+    type = json_view_text(o, "type");
     ok = type.n > 0;
-    if (text_of(o, "envelope_id").n <= SLACK_ENVELOPE_ID_MAX)
-        ret->envelope_id = arena_str(a, text_of(o, "envelope_id"));
+    if (json_view_text(o, "envelope_id").n <= SLACK_ENVELOPE_ID_MAX)
+        ret->envelope_id = arena_str(a, json_view_text(o, "envelope_id"));
     if (str_eq_c(type, "hello")) {
         ret->type = SLACK_HELLO;
     } else if (str_eq_c(type, "disconnect")) {
         ret->type = SLACK_DISCONNECT;
-        ret->reason = arena_str(a, text_of(o, "reason"));
+        ret->reason = arena_str(a, json_view_text(o, "reason"));
     } else if (str_eq_c(type, "interactive")) {
         ret->type = SLACK_INTERACTIVE;
-        ok = ret->envelope_id.n > 0 &&
-             json_object_is_type(member(o, "payload"), json_type_object) &&
+        ok = ret->envelope_id.n > 0 && json_view_is(member(o, "payload"), JSON_OBJECT) &&
              read_interaction(member(o, "payload"), a, &ret->press);
     }
-    json_object_put(o);
     return ok;
 }
 
-static struct json_object *buttons_in(struct json_object *attachment)
+static const struct json_view *buttons_in(const struct json_view *attachment)
 {
-    JSON_EACH (list_of(attachment, "blocks"), it) {
-        if (str_eq_c(text_of(it.o, "block_id"), BUTTONS_SLACK_BLOCK_ID))
-            return list_of(it.o, "elements");
+    const struct json_view *blocks = list_of(attachment, "blocks");
+
+    JSON_VIEW_EACH (blocks, it) {
+        if (str_eq_c(json_view_text(it, "block_id"), BUTTONS_SLACK_BLOCK_ID))
+            return list_of(it, "elements");
     }
     return NULL;
 }
@@ -108,7 +98,8 @@ static void put_text_block(struct json_writer *w, struct str text)
     json_close_object(w);
 }
 
-static void put_updated_buttons(struct json_writer *w, struct json_object *buttons, struct str text)
+static void put_updated_buttons(struct json_writer *w, const struct json_view *buttons,
+                                struct str text, struct arena *a)
 {
     enum button_action action;
     struct str token;
@@ -119,9 +110,9 @@ static void put_updated_buttons(struct json_writer *w, struct json_object *butto
     json_open_object(w);
     JSON_PUT(w, KV("type", STR("actions")), KV("block_id", STR(BUTTONS_SLACK_BLOCK_ID)));
     json_key_array(w, "elements");
-    JSON_EACH (buttons, it) {
-        if (button_data_parse(text_of(it.o, "value"), &action, &token) && action != BUTTON_ACK)
-            json_add_raw(w, as_json(it.o));
+    JSON_VIEW_EACH (buttons, it) {
+        if (button_data_parse(json_view_text(it, "value"), &action, &token) && action != BUTTON_ACK)
+            json_add_raw(w, json_view_format_escaped(it, a));
     }
     json_close_array(w);
     json_close_object(w);
@@ -129,39 +120,44 @@ static void put_updated_buttons(struct json_writer *w, struct json_object *butto
     json_close_object(w);
 }
 
-static void put_updated_message(struct json_writer *w, struct json_object *message, struct str text)
+static void put_updated_message(struct json_writer *w, const struct json_view *message,
+                                struct str text, struct arena *a)
 {
-    json_put_str(w, "text", text_of(message, "text"));
+    const struct json_view *attachments = list_of(message, "attachments");
+
+    json_put_str(w, "text", json_view_text(message, "text"));
     json_key_array(w, "attachments");
-    JSON_EACH (list_of(message, "attachments"), it) {
-        if (buttons_in(it.o) != NULL)
-            put_updated_buttons(w, buttons_in(it.o), text);
+    JSON_VIEW_EACH (attachments, it) {
+        if (buttons_in(it) != NULL)
+            put_updated_buttons(w, buttons_in(it), text, a);
         else
-            json_add_raw(w, as_json(it.o));
+            json_add_raw(w, json_view_format_escaped(it, a));
     }
     json_close_array(w);
 }
 
 struct str slack_answer_body(struct str message, struct str text, struct arena *a)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct json_writer *w = json_start(a);
     bool replaces = false;
 
-    if (json_parse_object(message, &o, NULL) == 0) {
-        JSON_EACH (list_of(o, "attachments"), it)
-            replaces |= buttons_in(it.o) != NULL;
+    if (json_view_parse_object(message, scratch, &o, NULL) == 0) {
+        const struct json_view *attachments = list_of(o, "attachments");
+
+        JSON_VIEW_EACH (attachments, it)
+            replaces |= buttons_in(it) != NULL;
     }
     json_put_bool(w, "replace_original", replaces);
     if (replaces) {
-        put_updated_message(w, o, text);
+        put_updated_message(w, o, text, scratch);
     } else {
         JSON_PUT(w, KV("response_type", STR("ephemeral")), KV("text", STR("Reply from tocsin")));
         json_key_array(w, "blocks");
         put_text_block(w, text);
         json_close_array(w);
     }
-    json_object_put(o);
     return json_finish(w);
 }
 
@@ -169,17 +165,17 @@ struct str slack_answer_body(struct str message, struct str text, struct arena *
 
 bool telegram_press_parse(struct str body, struct arena *a, struct chat_press *ret)
 {
-    struct json_object *o = NULL, *query, *user_id;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *query, *user_id;
 
-    if (json_parse_object(body, &o, NULL) < 0)
+    if (json_view_parse_object(body, scratch, &o, NULL) < 0)
         return false;
     query = member(o, "callback_query");
     user_id = member(member(query, "from"), "id");
-    *ret = (struct chat_press){.data = arena_str(a, text_of(query, "data")),
-                               .reply_to = arena_str(a, text_of(query, "id"))};
-    if (json_object_is_type(user_id, json_type_int))
-        ret->user_id = arena_str(a, as_json(user_id));
-    json_object_put(o);
+    *ret = (struct chat_press){.data = arena_str(a, json_view_text(query, "data")),
+                               .reply_to = arena_str(a, json_view_text(query, "id"))};
+    if (json_view_is_integer(user_id))
+        ret->user_id = json_view_format(user_id, a);
     return ret->data.n == 0 ||
            (ret->user_id.n > 0 && ret->reply_to.n > 0 && ret->reply_to.n <= ID_MAX);
 }

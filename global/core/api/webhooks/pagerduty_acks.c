@@ -368,7 +368,8 @@ static void handle_event(struct global *g, const struct engine_request *r,
 
 void pagerduty_webhook_post(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct str key = STR_EMPTY;
     struct pagerduty_event event;
 
@@ -384,13 +385,12 @@ void pagerduty_webhook_post(struct global *g, const struct engine_request *r, st
                 "pagerduty.webhook_secrets",
                 KV("from", r->from));
         reply_result(g, r->id, PAGERDUTY_FORGED, out);
-    } else if (json_parse_object(r->body, &o, NULL) < 0 ||
+    } else if (json_view_parse_object(r->body, scratch, &o, NULL) < 0 ||
                !pagerduty_event_parse(o, &event, &key)) {
         out_reply_error(out, r->id, 400, "the request body is not a valid PagerDuty v3 webhook");
     } else {
         handle_event(g, r, &event, key, out);
     }
-    json_object_put(o);
 }
 
 void pagerduty_metrics(const struct global *g, struct metrics *m)

@@ -5,21 +5,14 @@
 #include "common/base/text/time_text.h"
 #include "global/core/incidents/record/incident.h"
 
-static struct json_object *get_object(struct json_object *o, const char *name)
+static const struct json_view *get_object(const struct json_view *o, const char *name)
 {
-    struct json_object *ret = NULL;
+    const struct json_view *ret = NULL;
 
-    return o != NULL && JSON_GET(o, NULL, INTO_OBJECT(name, &ret)) == 0 ? ret : NULL;
+    return JSON_GET(o, NULL, INTO_OBJECT(name, &ret)) == 0 ? ret : NULL;
 }
 
-struct str pagerduty_get_str(struct json_object *o, const char *name)
-{
-    struct str ret = STR_EMPTY;
-
-    return o != NULL && json_get_str(o, name, &ret, NULL) == 0 ? ret : STR_EMPTY;
-}
-
-static enum pagerduty_action action_for_event(struct str type, struct json_object *data)
+static enum pagerduty_action action_for_event(struct str type, const struct json_view *data)
 {
     static const struct {
         const char *type;
@@ -41,7 +34,7 @@ static enum pagerduty_action action_for_event(struct str type, struct json_objec
     for (size_t i = 0; i < ARRAY_SIZE(actions); i++) {
         if (str_eq_c(type, actions[i].type))
             return actions[i].status == NULL ||
-                           str_eq_c(pagerduty_get_str(data, "status"), actions[i].status)
+                           str_eq_c(json_view_text(data, "status"), actions[i].status)
                        ? actions[i].action
                        : PAGERDUTY_NO_ACTION;
     }
@@ -50,9 +43,9 @@ static enum pagerduty_action action_for_event(struct str type, struct json_objec
 
 /* Returns whether PagerDuty resolved the incident by merging it into another incident, where its
  * alerts remain open. */
-static bool is_merged(struct json_object *data)
+static bool is_merged(const struct json_view *data)
 {
-    return str_eq_c(pagerduty_get_str(get_object(data, "resolve_reason"), "type"),
+    return str_eq_c(json_view_text(get_object(data, "resolve_reason"), "type"),
                     "merge_resolve_reason");
 }
 
@@ -68,12 +61,13 @@ static bool copy_id(char ret[PAGERDUTY_ID_MAX + 1], struct str id)
     return true;
 }
 
-bool pagerduty_event_parse(struct json_object *o, struct pagerduty_event *ret, struct str *ret_key)
+bool pagerduty_event_parse(const struct json_view *o, struct pagerduty_event *ret,
+                           struct str *ret_key)
 {
-    struct json_object *event = get_object(o, "event");
-    struct json_object *agent = get_object(event, "agent");
-    struct json_object *data = get_object(event, "data");
-    struct str type = pagerduty_get_str(event, "event_type");
+    const struct json_view *event = get_object(o, "event");
+    const struct json_view *agent = get_object(event, "agent");
+    const struct json_view *data = get_object(event, "data");
+    struct str type = json_view_text(event, "event_type");
 
     *ret = (struct pagerduty_event){.action = action_for_event(type, data)};
     if (event == NULL || type.n == 0)
@@ -82,11 +76,11 @@ bool pagerduty_event_parse(struct json_object *o, struct pagerduty_event *ret, s
         ret->action = PAGERDUTY_NO_ACTION;
     if (ret->action == PAGERDUTY_NO_ACTION)
         return true;
-    ret->by_person = str_eq_c(pagerduty_get_str(agent, "type"), "user_reference");
+    ret->by_person = str_eq_c(json_view_text(agent, "type"), "user_reference");
     str_copy(ret->who, sizeof(ret->who),
-             str_sub(pagerduty_get_str(agent, "summary"), 0, ACK_USER_MAX));
-    *ret_key = pagerduty_get_str(data, "incident_key");
-    return copy_id(ret->id, pagerduty_get_str(event, "id")) &&
-           copy_id(ret->incident, pagerduty_get_str(data, "id")) &&
-           time_parse(pagerduty_get_str(event, "occurred_at"), &ret->at_wall_ms, NULL) == 0;
+             str_sub(json_view_text(agent, "summary"), 0, ACK_USER_MAX));
+    *ret_key = json_view_text(data, "incident_key");
+    return copy_id(ret->id, json_view_text(event, "id")) &&
+           copy_id(ret->incident, json_view_text(data, "id")) &&
+           time_parse(json_view_text(event, "occurred_at"), &ret->at_wall_ms, NULL) == 0;
 }

@@ -7,7 +7,7 @@
 
 #define PAGERDUTY_ID_MAX 64
 
-struct json_object;
+struct json_view;
 
 enum pagerduty_action { PAGERDUTY_NO_ACTION, PAGERDUTY_ACK, PAGERDUTY_RESOLVE, PAGERDUTY_UNACK };
 
@@ -23,7 +23,5 @@ struct pagerduty_event {
 
 /* Parses the webhook body `o`. For a relevant event, sets *ret_key to the PagerDuty incident's key,
  * borrowed from `o`. Returns false if the body is not a valid v3 webhook. */
-bool pagerduty_event_parse(struct json_object *o, struct pagerduty_event *ret, struct str *ret_key);
-
-/* Returns the string field `name` of `o`, or an empty string if there is none. */
-struct str pagerduty_get_str(struct json_object *o, const char *name);
+bool pagerduty_event_parse(const struct json_view *o, struct pagerduty_event *ret,
+                           struct str *ret_key);

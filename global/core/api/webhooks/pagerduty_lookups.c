@@ -105,7 +105,7 @@ bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event,
     return true;
 }
 
-bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_object *row)
+bool pagerduty_lookup_restore(struct global *g, struct str row_key, const struct json_view *row)
 {
     struct pagerduty_event event = {0};
     unsigned action = PAGERDUTY_NO_ACTION;
@@ -198,12 +198,12 @@ enum progress { LOOKUP_DONE, LOOKUP_MORE, LOOKUP_FAILED };
 
 /* Applies the webhook to the page of each alert. One PagerDuty incident can contain several tocsin
  * pages if they were merged manually or by a rule. */
-static void apply_to_alerts(struct global *g, struct json_object *alerts,
+static void apply_to_alerts(struct global *g, const struct json_view *alerts,
                             struct pagerduty_lookup *l, struct out *out)
 {
-    JSON_EACH (alerts, it) {
+    JSON_VIEW_EACH (alerts, it) {
         enum pagerduty_result result =
-            pagerduty_apply(g, pagerduty_get_str(it.o, "alert_key"), &l->event, out);
+            pagerduty_apply(g, json_view_text(it, "alert_key"), &l->event, out);
 
         l->offset++;
         l->result = result < l->result ? result : l->result;
@@ -225,7 +225,8 @@ static void request_fewer(struct pagerduty_lookup *l)
 static enum progress read_alerts(struct global *g, const struct engine_delivery *d,
                                  struct pagerduty_lookup *l, struct out *out)
 {
-    struct json_object *o = NULL, *alerts = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *alerts = NULL;
     enum progress ret = LOOKUP_FAILED;
     size_t offset = l->offset;
     bool more = false;
@@ -238,7 +239,7 @@ static enum progress read_alerts(struct global *g, const struct engine_delivery 
         request_fewer(l);
         return LOOKUP_MORE;
     }
-    if (json_parse_object(d->body, &o, NULL) == 0 &&
+    if (json_view_parse_object(d->body, scratch, &o, NULL) == 0 &&
         JSON_GET(o, NULL, INTO_ARRAY("alerts", &alerts), INTO("more", &more)) == 0) {
         apply_to_alerts(g, alerts, l, out);
         l->limit =
@@ -246,7 +247,6 @@ static enum progress read_alerts(struct global *g, const struct engine_delivery 
                       LIMIT_MAX);
         ret = more && l->offset > offset ? LOOKUP_MORE : LOOKUP_DONE;
     }
-    json_object_put(o);
     return ret;
 }
 

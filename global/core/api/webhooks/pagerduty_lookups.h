@@ -14,7 +14,7 @@
 
 struct engine_delivery;
 struct global;
-struct json_object;
+struct json_view;
 struct out;
 struct pagerduty_lookups;
 struct pagerduty_event;
@@ -25,7 +25,7 @@ void pagerduty_lookups_free(struct global *g);
 /* Queues and stores a webhook for lookup. Returns false if PAGERDUTY_LOOKUPS_MAX webhooks are
  * already queued. */
 bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event, struct out *out);
-bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_object *row);
+bool pagerduty_lookup_restore(struct global *g, struct str row_key, const struct json_view *row);
 size_t pagerduty_lookup_count(const struct global *g);
 /* Starts the lookups that are due. Returns the next wake-up time on the monotonic clock. */
 int64_t pagerduty_lookups_step(struct global *g, struct out *out);

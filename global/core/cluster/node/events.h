@@ -15,7 +15,7 @@ struct findings;
 struct global;
 struct global_options;
 struct incident;
-struct json_object;
+struct json_view;
 struct json_writer;
 struct report;
 struct report_state;
@@ -107,7 +107,7 @@ struct global_events {
     /* Writes at most `room` bytes of job heartbeats into this node's status mirror. */
     void (*write_job_heartbeats)(struct global *g, struct json_writer *w, size_t room);
     /* Another node's status mirror has arrived. Its body may contain job heartbeats. */
-    void (*on_job_heartbeats)(struct global *g, struct json_object *status);
+    void (*on_job_heartbeats)(struct global *g, const struct json_view *status);
 
     /* ---- from oncall/ and silences/ ---- */
 

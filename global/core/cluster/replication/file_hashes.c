@@ -27,13 +27,21 @@ struct entries {
     size_t n, cap;
 };
 
+struct rejected_file {
+    uint64_t id;
+    char *error; /* Decrypted. Owned. */
+};
+
 struct peer {
     char name[IDENTITY_NAME_MAX + 1];
     struct entries files;
     uint64_t key; /* Identifies the key of the hashes. It is 0 if the node runs an older release. */
     bool is_plain; /* The hashes in `files` are not keyed. */
     struct config_hashes config;
-    struct json_object *rejected; /* The mirror's array of rejected files, or NULL. Owned. */
+    struct {
+        struct rejected_file *v;
+        size_t n, cap;
+    } rejected;
     bool rejected_left_out;
 };
 
@@ -62,13 +70,20 @@ static void *new_state(void)
     return xcalloc(1, sizeof(struct file_hashes));
 }
 
+static void clear_rejected(struct peer *p)
+{
+    VEC_EACH (&p->rejected, struct rejected_file, f)
+        free(f->error);
+    VEC_CLEAR(&p->rejected);
+}
+
 static void free_state(void *state)
 {
     struct file_hashes *t = state;
 
     VEC_EACH (&t->peers, struct peer, p) {
         VEC_CLEAR(&p->files);
-        json_object_put(p->rejected);
+        clear_rejected(p);
     }
     VEC_CLEAR(&t->peers);
     VEC_CLEAR(&t->keyed);
@@ -99,39 +114,41 @@ static struct peer *find_peer(const struct file_hashes *t, struct str name)
 
 /* ---- replication ---- */
 
-static void read_rejected(struct peer *p, struct json_object *body, struct str secret)
+static void read_rejected(struct peer *p, const struct json_view *body, struct str secret)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
+    clear_rejected(p);
     p->rejected_left_out = false;
     (void)!JSON_GET(body, NULL, INTO_ARRAY("rejected", &list),
                     INTO("rejected_left_out", &p->rejected_left_out));
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct buf error CLEARED = BUF_EMPTY;
         struct str sealed = STR_EMPTY;
+        uint64_t id = 0;
 
-        if (!json_object_is_type(it.o, json_type_object))
+        if (!json_view_is(it, JSON_OBJECT) || JSON_GET(it, NULL, INTO("file", &id)) < 0)
             continue;
-        if (JSON_GET(it.o, NULL, INTO("error", &sealed)) < 0 ||
+        if (JSON_GET(it, NULL, INTO("error", &sealed)) < 0 ||
             !aead_decrypt(&error, secret, ERROR_PURPOSE, sealed))
             buf_add_str(&error, STR("the error is in the log of that node"));
-        (void)json_object_object_add(it.o, "error", json_object_new_string(error.p));
+        *VEC_PUSH(&p->rejected) = (struct rejected_file){id, xstrndup(error.p, error.n)};
     }
-    json_object_put(p->rejected);
-    p->rejected = json_object_get(list);
 }
 
 static enum merge_result merge(struct global *g, const struct mirror_update *u,
                                struct out *out UNUSED)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct file_hashes *t = state_of(g);
     struct peer *p = find_peer(t, u->origin);
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct str text = STR_EMPTY, keyed = STR_EMPTY, config = STR_EMPTY;
     uint64_t entry;
 
     if (u->own || !identity_name_valid(u->origin) ||
-        (p == NULL && t->peers.n == CONFIG_NODES_MAX) || json_parse_object(u->body, &o, NULL) < 0)
+        (p == NULL && t->peers.n == CONFIG_NODES_MAX) ||
+        json_view_parse_object(u->body, scratch, &o, NULL) < 0)
         return MERGE_IGNORED;
     if (p == NULL) {
         p = VEC_PUSH(&t->peers);
@@ -151,7 +168,6 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
         *VEC_PUSH(&p->files) = entry;
     sort(&p->files);
     read_rejected(p, o, node_config(g)->secret);
-    json_object_put(o);
     t->check_mono_ms = 0;
     return MERGE_CHANGED;
 }
@@ -358,13 +374,9 @@ static uint64_t version_in(const struct entries *e, uint64_t id)
 
 static struct str find_error(const struct peer *p, uint32_t name)
 {
-    JSON_EACH (p->rejected, it) {
-        struct str error = STR_EMPTY;
-        uint64_t file = 0;
-
-        if (json_object_is_type(it.o, json_type_object) &&
-            JSON_GET(it.o, NULL, INTO("file", &file), INTO("error", &error)) == 0 && file == name)
-            return error;
+    VEC_EACH (&p->rejected, const struct rejected_file, f) {
+        if (f->id == name)
+            return str_from(f->error);
     }
     return STR_EMPTY;
 }

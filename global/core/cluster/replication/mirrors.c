@@ -369,14 +369,14 @@ bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
     return json_view_parse_object(row->value, a, &o, NULL) == 0 && restore(g, o);
 }
 
-bool mirrors_restore_counters(struct global *g, struct json_object *row)
+bool mirrors_restore_counters(struct global *g, const struct json_view *row)
 {
     struct mirrors *t = node_modules(g)->mirrors;
     bool ok = JSON_GET(row, NULL, INTO("epoch", &t->epoch), INTO("ver", &t->ver)) == 0;
 
     /* Default for rows from older versions of tocsin, which lack the "told" field. */
     t->sent_ver = t->ver;
-    return ok && json_get_u64(row, "told", &t->sent_ver, NULL) == 0;
+    return ok && JSON_GET(row, NULL, INTO("told", &t->sent_ver)) == 0;
 }
 
 /* ---- this node's mirrors ---- */

@@ -26,7 +26,7 @@
 struct arena;
 struct engine_start;
 struct global;
-struct json_object;
+struct json_view;
 struct metrics;
 struct mirror_kind;
 struct mirror_links;
@@ -153,7 +153,7 @@ struct mirror *mirror_other_of_next(const struct mirror *m);
 
 bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a);
 /* Restores the epoch and version counters from the row that mirrors_end_step writes. */
-bool mirrors_restore_counters(struct global *g, struct json_object *row);
+bool mirrors_restore_counters(struct global *g, const struct json_view *row);
 /* Returns whether mirror_receive would ignore `w` as a duplicate or an outdated version. */
 bool mirror_is_old(const struct global *g, const struct mirror_wire *w);
 

@@ -100,14 +100,14 @@ struct shift_receipts *node_status_shift_receipts(const struct global *g)
 
 /* ---- receiving statuses ---- */
 
-static void set_names(char **names, struct json_object *list)
+static void set_names(char **names, const struct json_view *list)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
     buf_add_char(&b, '\n');
-    JSON_EACH (list, name) {
-        if (json_object_is_type(name.o, json_type_string)) {
-            buf_add_str(&b, json_str(name.o));
+    JSON_VIEW_EACH (list, name) {
+        if (json_view_is(name, JSON_STRING)) {
+            buf_add_str(&b, name->text);
             buf_add_char(&b, '\n');
         }
     }
@@ -115,15 +115,15 @@ static void set_names(char **names, struct json_object *list)
     *names = xstrndup(b.p, b.n);
 }
 
-static void parse_status(struct node_status *f, struct json_object *o)
+static void parse_status(struct node_status *f, const struct json_view *o)
 {
-    struct json_object *duty = NULL, *group_duty = NULL, *lost = NULL, *heard = NULL;
+    const struct json_view *duty = NULL, *group_duty = NULL, *lost = NULL, *heard = NULL;
 
     f->ownership_hash = f->streams_hash = 0;
     (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty),
                     INTO_ARRAY("group_duty", &group_duty), INTO_ARRAY("lost", &lost),
                     INTO_ARRAY("heard", &heard), INTO_HEX("streams", &f->streams_hash));
-    f->capabilities = capabilities_read_object(o);
+    f->capabilities = capabilities_read(o);
     set_names(&f->duty, duty);
     set_names(&f->group_duty, group_duty);
     set_names(&f->lost, lost);
@@ -136,10 +136,12 @@ static void parse_status(struct node_status *f, struct json_object *o)
 static enum merge_result merge(struct global *g, const struct mirror_update *u,
                                struct out *out UNUSED)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     struct node_status *f = find_status(g, u->origin);
 
-    if (u->own || !identity_name_valid(u->origin) || json_parse_object(u->body, &o, NULL) < 0)
+    if (u->own || !identity_name_valid(u->origin) ||
+        json_view_parse_object(u->body, scratch, &o, NULL) < 0)
         return MERGE_IGNORED;
     if (f == NULL && state_of(g)->n < CONFIG_NODES_MAX) {
         f = VEC_PUSH(state_of(g));
@@ -151,7 +153,6 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
     node_status_contact_changed(g);
     shift_receipts_read(&state_of(g)->shift_receipts, o);
     node_events(g)->on_job_heartbeats(g, o);
-    json_object_put(o);
     return MERGE_CHANGED;
 }
 

@@ -32,7 +32,7 @@ static struct str row_key(struct str node, struct arena *a)
     return arena_fmt(a, PEER_POSITION_ROW_PREFIX STR_FMT, STR_ARG(node));
 }
 
-bool peer_position_restore(struct global *g, struct str key, struct json_object *row)
+bool peer_position_restore(struct global *g, struct str key, const struct json_view *row)
 {
     struct str node = str_sub(key, strlen(PEER_POSITION_ROW_PREFIX), key.n);
     uint64_t epoch = 0, upto = 0;

@@ -10,7 +10,7 @@
 #define PEER_POSITION_INTERVAL 100
 
 struct global;
-struct json_object;
+struct json_view;
 struct out;
 
 struct peer_position {
@@ -18,7 +18,7 @@ struct peer_position {
     uint64_t epoch, upto;
 };
 
-bool peer_position_restore(struct global *g, struct str key, struct json_object *row);
+bool peer_position_restore(struct global *g, struct str key, const struct json_view *row);
 /* Deletes the restored positions if the database may have lost mirrors. */
 void peer_positions_start(struct global *g, struct out *out);
 /* Returns the stored position, whose epoch and version are 0 if there is none. */

@@ -48,15 +48,15 @@ bool shift_receipts_overflowed(const struct shift_receipts *t, int64_t since_wal
     return true;
 }
 
-void shift_receipts_read(struct shift_receipts *t, struct json_object *status)
+void shift_receipts_read(struct shift_receipts *t, const struct json_view *status)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
     (void)!JSON_GET(status, NULL, INTO_ARRAY("announced", &list));
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct shift_receipt r = {0}, *slot;
 
-        if (JSON_GET(it.o, NULL, INTO_HEX("s", &r.schedule), INTO_HEX("p", &r.people),
+        if (JSON_GET(it, NULL, INTO_HEX("s", &r.schedule), INTO_HEX("p", &r.people),
                      INTO("ms", &r.wall_ms)) < 0)
             continue;
         slot = &t->v[slot_of(t, r.schedule)];

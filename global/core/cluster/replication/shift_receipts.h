@@ -23,6 +23,6 @@ bool shift_receipts_have(const struct shift_receipts *t, struct shift_receipt r)
 /* Returns whether a receipt from `since_wall_ms` or later may have been evicted. */
 bool shift_receipts_overflowed(const struct shift_receipts *t, int64_t since_wall_ms);
 
-void shift_receipts_read(struct shift_receipts *t, struct json_object *status);
+void shift_receipts_read(struct shift_receipts *t, const struct json_view *status);
 void shift_receipts_write(const struct shift_receipts *t, int64_t now_wall_ms,
                           struct json_writer *w);

@@ -126,7 +126,7 @@ static void store_correction(const struct clocks *c, struct out *out)
     out_put(out, GLOBAL_ROW_META, STR("clock"), buf_str(&b));
 }
 
-bool clocks_restore(struct global *g, struct json_object *row)
+bool clocks_restore(struct global *g, const struct json_view *row)
 {
     int64_t corrected_ms = 0, booted_ms = 0;
 

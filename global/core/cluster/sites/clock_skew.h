@@ -16,7 +16,7 @@
 
 struct clocks;
 struct global;
-struct json_object;
+struct json_view;
 struct metrics;
 struct out;
 struct stream;
@@ -39,7 +39,7 @@ int64_t clocks_translate(const struct stream *s, int64_t wall_ms);
 int64_t clocks_corrected_ms(const struct global *g);
 /* Restores the correction from its database row. Discards the correction if this machine has
  * rebooted or its clock has been set since the row was written. */
-bool clocks_restore(struct global *g, struct json_object *row);
+bool clocks_restore(struct global *g, const struct json_view *row);
 /* Compares the clocks if a comparison is due. Returns the monotonic time of the next comparison. */
 int64_t clocks_run(struct global *g, struct out *out);
 void clocks_metrics(const struct global *g, struct metrics *m);

@@ -394,22 +394,22 @@ void streams_on_stored(struct global *g)
 
 /* ---- restoring from the database ---- */
 
-static int restore_live(struct json_object *o, struct stream_position *at)
+static int restore_live(const struct json_view *o, struct stream_position *at)
 {
-    struct json_object *live = NULL;
+    const struct json_view *live = NULL;
 
-    if (json_get_array(o, "live", &live, NULL) < 0)
+    if (JSON_GET(o, NULL, INTO_ARRAY("live", &live)) < 0)
         return -1;
     if (live == NULL)
         return 0;
-    if (json_object_array_length(live) != 2)
+    if (json_view_count(live) != 2)
         return -1;
-    at->live_from = json_object_get_uint64(json_object_array_get_idx(live, 0));
-    at->live_to = json_object_get_uint64(json_object_array_get_idx(live, 1));
+    at->live_from = json_view_clamped_u64(&live->v[0]);
+    at->live_to = json_view_clamped_u64(&live->v[1]);
     return at->live_from <= at->live_to && at->live_from > at->cursor ? 0 : -1;
 }
 
-static bool restore_stream(struct global *g, struct str uuid, struct json_object *o)
+static bool restore_stream(struct global *g, struct str uuid, const struct json_view *o)
 {
     struct str site = STR_EMPTY, group = STR_EMPTY, node = STR_EMPTY, url = STR_EMPTY;
     struct stream_position at = {0};
@@ -431,7 +431,7 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     s->at = s->stored = at;
     s->silent = silent;
     s->contact = silent ? CONTACT_LOST : CONTACT_CONNECTED;
-    s->capabilities = capabilities_read_object(o);
+    s->capabilities = capabilities_read(o);
     (void)stream_set_standby(s, standby, url);
     s->silence_order = silence_order;
     if (silence_order > node_modules(g)->streams->silences)
@@ -441,14 +441,12 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
 
 bool stream_restore(struct global *g, const struct row_op *row)
 {
-    struct json_object *o = NULL;
-    bool ok;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
 
-    if (json_parse_object(row->value, &o, NULL) < 0)
+    if (json_view_parse_object(row->value, scratch, &o, NULL) < 0)
         return false;
-    ok = restore_stream(g, row->key, o);
-    json_object_put(o);
-    return ok;
+    return restore_stream(g, row->key, o);
 }
 
 bool deleted_stream_restore(struct global *g, struct str key)
@@ -463,14 +461,14 @@ bool deleted_stream_restore(struct global *g, struct str key)
 
 bool site_restore(struct global *g, const struct row_op *row)
 {
-    struct json_object *o = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     int64_t heard = 0;
     bool ok;
 
-    if (!identity_name_valid(row->key) || json_parse_object(row->value, &o, NULL) < 0)
+    if (!identity_name_valid(row->key) || json_view_parse_object(row->value, scratch, &o, NULL) < 0)
         return false;
-    ok = json_get_i64(o, "heard_ms", &heard, NULL) == 0;
-    json_object_put(o);
+    ok = JSON_GET(o, NULL, INTO("heard_ms", &heard)) == 0;
     if (ok)
         site_make(g, row->key)->last_heard_wall_ms = heard;
     return ok;

@@ -102,20 +102,20 @@ void daily_receipts_publish(struct global *g, int64_t done_wall_ms, struct out *
 static enum merge_result merge(struct global *g, const struct mirror_update *u,
                                struct out *out UNUSED)
 {
-    struct json_object *o = NULL, *texts = NULL;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *texts = NULL;
     int64_t done_wall_ms = 0;
 
-    if (json_parse_object(u->body, &o, NULL) < 0)
+    if (json_view_parse_object(u->body, scratch, &o, NULL) < 0)
         return MERGE_IGNORED;
     (void)!JSON_GET(o, NULL, INTO("done_ms", &done_wall_ms), INTO_ARRAY("texts", &texts));
-    JSON_EACH (texts, it) {
+    JSON_VIEW_EACH (texts, it) {
         struct str target = STR_EMPTY;
         int64_t wall_ms = 0;
 
-        if (JSON_GET(it.o, NULL, INTO("to", &target), INTO("ms", &wall_ms)) == 0)
+        if (JSON_GET(it, NULL, INTO("to", &target), INTO("ms", &wall_ms)) == 0)
             add_text(&state_of(g)->texts, target, wall_ms);
     }
-    json_object_put(o);
     advance(g, done_wall_ms);
     return MERGE_CHANGED;
 }

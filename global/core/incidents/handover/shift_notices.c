@@ -97,7 +97,7 @@ void shift_notices_free(struct global *g)
     free(node_modules(g)->shift_notices);
 }
 
-bool shift_notices_restore(struct global *g, struct json_object *row)
+bool shift_notices_restore(struct global *g, const struct json_view *row)
 {
     struct shift_notices *t = node_modules(g)->shift_notices;
     struct progress stored = {0};

@@ -22,14 +22,14 @@
 #define SHIFT_NOTICE_LATE_MS (10 * MS_PER_MIN)
 
 struct global;
-struct json_object;
+struct json_view;
 struct metrics;
 struct shift_notices;
 
 struct shift_notices *shift_notices_new(void);
 void shift_notices_free(struct global *g);
 
-bool shift_notices_restore(struct global *g, struct json_object *row);
+bool shift_notices_restore(struct global *g, const struct json_view *row);
 /* Makes the next runs check all schedules. Call it after the overrides or the configuration have
  * changed. */
 void shift_notices_recheck(struct global *g);

@@ -177,7 +177,7 @@ static bool read_common(const struct json_view *o, struct incident *i)
     read_sites(alert_sites, &i->alert_sites);
     i->has_alert_sites = alert_sites != NULL;
     forced_alerts_read(o, &i->forced_alerts);
-    digest_records_read(o, &i->digests);
+    (void)digest_records_read(o, &i->digests);
     return true;
 }
 

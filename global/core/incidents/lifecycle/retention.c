@@ -231,9 +231,11 @@ int64_t incidents_retention_ms(const struct global *g)
     return clamp_i64(node_now(g).wall_ms - evicted_wall_ms, 0, node_config(g)->retention_ms);
 }
 
-bool retention_restore(struct global *g, struct json_object *row)
+bool retention_restore(struct global *g, const struct json_view *row)
 {
-    return json_get_i64(row, "evicted_ms", &node_modules(g)->retention->evicted_wall_ms, NULL) == 0;
+    struct retention *t = node_modules(g)->retention;
+
+    return JSON_GET(row, NULL, INTO("evicted_ms", &t->evicted_wall_ms)) == 0;
 }
 
 static void put_row(const struct retention *t, struct out *out)

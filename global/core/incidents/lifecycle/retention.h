@@ -7,13 +7,13 @@
 
 struct global;
 struct incident;
-struct json_object;
+struct json_view;
 struct report;
 struct out;
 struct retention;
 
 struct retention *retention_new(void);
-bool retention_restore(struct global *g, struct json_object *row);
+bool retention_restore(struct global *g, const struct json_view *row);
 
 /* Deletes data whose retention has ended, and makes room in full tables. Returns the next wake-up
  * time on the monotonic clock. */

@@ -133,27 +133,27 @@ static void add_own_undelivered(struct phone_mirror_state *t, const struct undel
 
 /* ---- merging mirrors ---- */
 
-static void merge_replies(struct phone_mirror_state *t, struct json_object *list, bool own_mirror)
+static void merge_replies(struct phone_mirror_state *t, const struct json_view *list,
+                          bool own_mirror)
 {
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         uint64_t hash;
 
-        if (!json_object_is_type(it.o, json_type_string) ||
-            !str_to_hex_u64(json_str(it.o), &hash) || !add_hash(&t->replies, hash))
+        if (!json_view_is(it, JSON_STRING) || !str_to_hex_u64(it->text, &hash) ||
+            !add_hash(&t->replies, hash))
             continue;
         if (own_mirror)
             add_own_reply(t, hash);
     }
 }
 
-static void merge_undelivered(struct global *g, struct json_object *list, bool own_mirror,
+static void merge_undelivered(struct global *g, const struct json_view *list, bool own_mirror,
                               bool apply, struct out *out)
 {
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct undelivered u = {.rang = false};
 
-        if (!json_object_is_type(it.o, json_type_object) ||
-            JSON_GET_FIELDS(it.o, fields, &u, NULL) < 0 ||
+        if (!json_view_is(it, JSON_OBJECT) || JSON_GET_FIELDS(it, fields, &u, NULL) < 0 ||
             !add_hash(&state_of(g)->pages, hash_of(u.page)))
             continue;
         if (own_mirror)
@@ -165,8 +165,9 @@ static void merge_undelivered(struct global *g, struct json_object *list, bool o
 
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct json_object *o = NULL, *replies = NULL, *undelivered = NULL, *opt_outs = NULL;
-    bool valid = json_parse_object(u->body, &o, NULL) == 0 &&
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *replies = NULL, *undelivered = NULL, *opt_outs = NULL;
+    bool valid = json_view_parse_object(u->body, scratch, &o, NULL) == 0 &&
                  JSON_GET(o, NULL, INTO_ARRAY("used", &replies), INTO_ARRAY("lost", &undelivered),
                           INTO_ARRAY("opt_outs", &opt_outs)) == 0;
 
@@ -181,7 +182,6 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         if (opt_outs_changed && !u->own && !u->replayed)
             phone_mirror_publish(g, out);
     }
-    json_object_put(o);
     return valid ? MERGE_CHANGED : MERGE_IGNORED;
 }
 

@@ -80,16 +80,16 @@ static bool merge(struct opt_outs *t, const struct opt_out *o)
     return true;
 }
 
-bool opt_outs_merge(struct global *g, struct json_object *list)
+bool opt_outs_merge(struct global *g, const struct json_view *list)
 {
     struct opt_outs *t = node_modules(g)->opt_outs;
     bool changed = false;
 
-    JSON_EACH (list, it) {
+    JSON_VIEW_EACH (list, it) {
         struct opt_out o = {.stopped = false};
 
-        if (json_object_is_type(it.o, json_type_object) &&
-            JSON_GET_FIELDS(it.o, fields, &o, NULL) == 0 && o.version < INT64_MAX / 2)
+        if (json_view_is(it, JSON_OBJECT) && JSON_GET_FIELDS(it, fields, &o, NULL) == 0 &&
+            o.version < INT64_MAX / 2)
             changed |= merge(t, &o);
     }
     return changed;

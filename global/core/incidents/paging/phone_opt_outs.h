@@ -14,7 +14,7 @@
 #define OPT_OUTS_MAX 128
 
 struct global;
-struct json_object;
+struct json_view;
 struct opt_outs;
 struct out;
 struct page;
@@ -43,4 +43,4 @@ void opt_outs_step(struct global *g, struct out *out);
 
 void opt_outs_write(struct json_writer *w, const struct global *g);
 /* Merges the opt-outs from a phone mirror. Returns true if anything changed. */
-bool opt_outs_merge(struct global *g, struct json_object *list);
+bool opt_outs_merge(struct global *g, const struct json_view *list);

@@ -373,7 +373,7 @@ void dedup_put_evicted(struct global *g, const struct incident *i, struct out *o
     out_put(out, GLOBAL_ROW_META, evicted_row_key(d, out), json_finish(w));
 }
 
-bool dedup_restore_evicted(struct global *g, struct str row_key, struct json_object *row)
+bool dedup_restore_evicted(struct global *g, struct str row_key, const struct json_view *row)
 {
     struct str key = str_sub(row_key, strlen(EVICTED_ROW_PREFIX), row_key.n);
     int64_t resolved_ms = 0, deleted_ms = 0, now_ms = node_now(g).wall_ms;

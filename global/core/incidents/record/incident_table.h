@@ -118,7 +118,7 @@ static inline void dedup_note_deleted(struct dedup *d, int64_t resolved_wall_ms)
 /* Stores the generation number of an incident that is deleted early. If a restart let this node
  * reuse the ID, the acknowledgements at other nodes would apply to the next incident. */
 void dedup_put_evicted(struct global *g, const struct incident *i, struct out *out);
-bool dedup_restore_evicted(struct global *g, struct str row_key, struct json_object *row);
+bool dedup_restore_evicted(struct global *g, struct str row_key, const struct json_view *row);
 /* Deletes the entries that have no incident and whose generation number is not needed anymore. */
 void dedups_purge(struct global *g, struct out *out);
 size_t dedup_count(const struct global *g);

@@ -13,7 +13,7 @@
 
 struct fields {
     struct str title, description, severity, team, schedule, user, key;
-    struct json_object *labels;
+    const struct json_view *labels;
 };
 
 static bool is_one_of(struct str s, const char *const *words)
@@ -26,17 +26,15 @@ static bool is_one_of(struct str s, const char *const *words)
 /* ---- validation ---- */
 
 /* Rejects unknown fields, because a misspelled one would silently be missing from the page. */
-static int check_field_names(struct json_object *o, struct err *err)
+static int check_field_names(const struct json_view *o, struct err *err)
 {
     static const char *const names[] = {"title",    "description", "severity", "labels",
                                         "team",     "schedule",    "user",     "idempotency_key",
                                         "as_cause", NULL};
 
-    json_object_object_foreach(o, name, value)
-    {
-        (void)value;
-        if (!is_one_of(str_from(name), names))
-            return err_set(err, -EINVAL, "unknown field \"%s\"", name);
+    JSON_VIEW_EACH (o, it) {
+        if (!is_one_of(it->key, names))
+            return err_set(err, -EINVAL, "unknown field \"%s\"", it->key.p);
     }
     return 0;
 }
@@ -104,14 +102,19 @@ static int check_label(const struct label *l, struct arena *a, struct err *err)
     return check_text(what, l->value, MANUAL_LABEL_VALUE_MAX, false, err);
 }
 
-static int read_labels(struct json_object *o, struct arena *a, struct labels *ret, struct err *err)
+static int read_labels(const struct json_view *o, struct arena *a, struct labels *ret,
+                       struct err *err)
 {
     if (o == NULL)
         return 0;
-    if (json_object_object_length(o) > MANUAL_LABELS_MAX)
+    if (json_view_count(o) > MANUAL_LABELS_MAX)
         return err_set(err, -EINVAL, "too many labels (maximum %d)", MANUAL_LABELS_MAX);
-    if (labels_read_json(o, a, ret, err) < 0)
-        return err_wrap(err, "invalid labels");
+    JSON_VIEW_EACH (o, it) {
+        if (it->kind != JSON_STRING)
+            return err_set(err, -EINVAL, "invalid labels: the value of \"%s\" must be a string",
+                           it->key.p);
+    }
+    (void)labels_read_view(o, a, ret);
     LABELS_EACH (ret, l) {
         if (check_label(l, a, err) < 0)
             return -EINVAL;
@@ -155,8 +158,8 @@ static void set_dedup_key(struct manual_request *r, struct str key)
     memcpy(r->dedup_key, hex, DEDUP_KEY_N);
 }
 
-static int parse(struct json_object *o, struct str creator, struct str default_key, struct arena *a,
-                 struct manual_request *ret, struct err *err)
+static int parse(const struct json_view *o, struct str creator, struct str default_key,
+                 struct arena *a, struct manual_request *ret, struct err *err)
 {
     struct fields f = {.severity = STR("critical")};
     struct labels labels = {.v = NULL};
@@ -185,10 +188,11 @@ static int parse(struct json_object *o, struct str creator, struct str default_k
 int manual_request_parse(struct str body, struct str creator, struct str default_key,
                          struct arena *a, struct manual_request *ret, struct err *err)
 {
-    struct json_object *o = NULL;
-    int r = json_parse_object(body, &o, err) < 0 ? err_wrap(err, "invalid request body")
-                                                 : parse(o, creator, default_key, a, ret, err);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    int r = json_view_parse_unique(body, scratch, &o, err) < 0
+                ? err_wrap(err, "invalid request body")
+                : parse(o, creator, default_key, a, ret, err);
 
-    json_object_put(o);
     return r < 0 ? -EINVAL : 0;
 }

@@ -1,5 +1,6 @@
 #include "global/core/incidents/silences/edge_matcher_sets.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/silence_row.h"
@@ -214,23 +215,21 @@ void edge_matchers_write(const struct edge_matchers *t, struct str id, struct js
 
 void edge_matchers_read(struct edge_matchers *t, struct str id, struct str body)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct edge_matchers_entry now = {.a = arena_new(1024)};
-    struct json_object *o = NULL, *gone = NULL;
+    const struct json_view *o = NULL, *gone = NULL;
 
-    if (json_parse_object(body, &o, NULL) < 0 ||
+    if (json_view_parse_object(body, scratch, &o, NULL) < 0 ||
         silence_sets_read(body, "at_edges", now.a, &now.sets, &now.sets_n, NULL) < 0 ||
-        json_get_array(o, "gone", &gone, NULL) < 0 ||
-        json_get_bool(o, "whole", &now.whole, NULL) < 0) {
-        json_object_put(o);
+        JSON_GET(o, NULL, INTO_ARRAY("gone", &gone)) < 0 ||
+        JSON_GET(o, NULL, INTO("whole", &now.whole)) < 0) {
         arena_free(now.a);
         return;
     }
-    now.gone =
-        ARENA_ARRAY(now.a, struct str, gone != NULL ? json_object_array_length(gone) : (size_t)0);
-    JSON_EACH (gone, it) {
-        if (json_object_is_type(it.o, json_type_string))
-            now.gone[now.gone_n++] = arena_str(now.a, json_str(it.o));
+    now.gone = ARENA_ARRAY(now.a, struct str, json_view_count(gone));
+    JSON_VIEW_EACH (gone, it) {
+        if (json_view_is(it, JSON_STRING))
+            now.gone[now.gone_n++] = arena_str(now.a, it->text);
     }
-    json_object_put(o);
     put(t, id, &now);
 }

@@ -1,5 +1,6 @@
 #include "global/core/incidents/standby/journal.h"
 
+#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "global/core/cluster/node/node.h"
@@ -27,7 +28,7 @@
  * the same time as the journal and may arrive after it. */
 #define SETTLE_MS (5 * MS_PER_S)
 
-static int read_report(struct json_object *o, struct now now, struct standby_report *ret,
+static int read_report(const struct json_view *o, struct now now, struct standby_report *ret,
                        struct err *err)
 {
     *ret = (struct standby_report){0};
@@ -81,16 +82,15 @@ static bool is_listed(const struct firing_ids *ids, uint64_t firing_id)
     return false;
 }
 
-static void keep_ids(struct firing_ids *ids, struct json_object *o, const char *key)
+static void keep_ids(struct firing_ids *ids, const struct json_view *o, const char *key)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
     uint64_t firing_id;
 
-    (void)!json_get_array(o, key, &list, NULL);
-    JSON_EACH (list, it) {
-        if (json_object_is_type(it.o, json_type_string) &&
-            str_to_hex_u64(json_str(it.o), &firing_id) && ids->n < COVERED_MAX &&
-            !is_listed(ids, firing_id))
+    (void)!JSON_GET(o, NULL, INTO_ARRAY(key, &list));
+    JSON_VIEW_EACH (list, it) {
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &firing_id) &&
+            ids->n < COVERED_MAX && !is_listed(ids, firing_id))
             *VEC_PUSH(ids) = firing_id;
     }
 }
@@ -120,18 +120,18 @@ static struct standby_report *find_or_add_snooze(struct standby_report *d,
     return added;
 }
 
-static void keep_snoozes(struct standby_report *d, struct json_object *o)
+static void keep_snoozes(struct standby_report *d, const struct json_view *o)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
-    (void)!json_get_array(o, "snoozes", &list, NULL);
-    JSON_EACH (list, it) {
+    (void)!JSON_GET(o, NULL, INTO_ARRAY("snoozes", &list));
+    JSON_VIEW_EACH (list, it) {
         struct standby_ack ack;
         struct standby_report *snooze =
-            standby_snooze_read(it.o, &d->r.ack, &ack) ? find_or_add_snooze(d, &ack) : NULL;
+            standby_snooze_read(it, &d->r.ack, &ack) ? find_or_add_snooze(d, &ack) : NULL;
 
         if (snooze != NULL)
-            keep_ids(&snooze->covered, it.o, "covered");
+            keep_ids(&snooze->covered, it, "covered");
     }
 }
 
@@ -180,15 +180,15 @@ static bool has_page(const struct standby_report *d, const char *id)
 }
 
 static void keep_pages(struct global *g, const struct stream *s, struct standby_report *d,
-                       struct json_object *o, bool unconfirmed)
+                       const struct json_view *o, bool unconfirmed)
 {
-    struct json_object *list = NULL;
+    const struct json_view *list = NULL;
 
-    (void)!json_get_array(o, standby_page_list_name(unconfirmed), &list, NULL);
-    JSON_EACH (list, it) {
+    (void)!JSON_GET(o, NULL, INTO_ARRAY(standby_page_list_name(unconfirmed), &list));
+    JSON_VIEW_EACH (list, it) {
         struct standby_reported_page p = {0};
 
-        if (d->pages.n >= PAGES_MAX || !standby_sent_page_read(it.o, &p.page) ||
+        if (d->pages.n >= PAGES_MAX || !standby_sent_page_read(it, &p.page) ||
             strlen(p.page.id) != sizeof(p.page.id) - 1 || has_page(d, p.page.id))
             continue;
         p.page.unconfirmed = unconfirmed;
@@ -200,7 +200,7 @@ static void keep_pages(struct global *g, const struct stream *s, struct standby_
 }
 
 static void add_report(struct global *g, const struct stream *s,
-                       const struct standby_report *report, struct json_object *o)
+                       const struct standby_report *report, const struct json_view *o)
 {
     struct site *site = s->site;
     struct standby_report *d = standby_report_find(site, report->r.id);
@@ -229,18 +229,18 @@ static void add_report(struct global *g, const struct stream *s,
     site->has_new_acks |= d->r.ack.id[0] != '\0';
 }
 
-int standby_merge_journal(struct global *g, const struct stream *s, struct json_object *list,
+int standby_merge_journal(struct global *g, const struct stream *s, const struct json_view *list,
                           struct err *err)
 {
     struct standby_report report;
 
-    JSON_EACH (list, it) {
-        if (read_report(it.o, node_now(g), &report, err) < 0)
+    JSON_VIEW_EACH (list, it) {
+        if (read_report(it, node_now(g), &report, err) < 0)
             return -EINVAL;
     }
-    JSON_EACH (list, it) {
-        if (read_report(it.o, node_now(g), &report, NULL) == 0)
-            add_report(g, s, &report, it.o);
+    JSON_VIEW_EACH (list, it) {
+        if (read_report(it, node_now(g), &report, NULL) == 0)
+            add_report(g, s, &report, it);
     }
     return 0;
 }

@@ -10,7 +10,7 @@
 #include "common/core/model/cert_identity.h"
 
 struct global;
-struct json_object;
+struct json_view;
 struct report;
 struct site;
 struct stream;
@@ -54,7 +54,7 @@ struct standby_report {
 /* Merges the `standby` array of a journal into the reports of the stream's site. `list` is NULL if
  * the journal has no such array. Returns -EINVAL and merges nothing if any record is invalid. */
 MUST_CHECK int standby_merge_journal(struct global *g, const struct stream *s,
-                                     struct json_object *list, struct err *err);
+                                     const struct json_view *list, struct err *err);
 void standby_reports_clear(struct site *site); /* Frees all standby reports of the site. */
 /* Returns the site's report for a standby ID, or NULL if there is none. */
 struct standby_report *standby_report_find(const struct site *site, const char *id);

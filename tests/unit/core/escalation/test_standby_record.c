@@ -16,21 +16,19 @@
 
 static const struct now now = {.wall_ms = NOW_MS};
 
-static struct json_object *parse(const char *text)
+static const struct json_view *parse(const char *text, struct arena *a)
 {
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
 
-    assert_int_equal(json_parse(str_from(text), (struct json_opt){0}, &o, NULL), 0);
+    assert_int_equal(json_view_parse(str_from(text), a, &o, NULL), 0);
     return o;
 }
 
 static bool accepts(const char *text, enum standby_reader reader, struct standby_record *ret)
 {
-    struct json_object *o = parse(text);
-    int r = standby_record_read(o, reader, now, ret, NULL, NULL);
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
 
-    json_object_put(o);
-    return r == 0;
+    return standby_record_read(parse(text, scratch), reader, now, ret, NULL, NULL) == 0;
 }
 
 static void writes_back_the_bytes_that_it_read(void **state UNUSED)
@@ -43,7 +41,8 @@ static void writes_back_the_bytes_that_it_read(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(records); i++) {
-        struct json_object *o = parse(records[i]);
+        struct arena *scratch CLEARED_ARENA = arena_new(0);
+        const struct json_view *o = parse(records[i], scratch);
         struct standby_record r;
         struct json_writer w;
         struct str title;
@@ -54,7 +53,6 @@ static void writes_back_the_bytes_that_it_read(void **state UNUSED)
         standby_record_write(&w, &r, title);
         assert_str_eq(json_end(&w), records[i]);
         buf_clear(&b);
-        json_object_put(o);
     }
 }
 
@@ -141,9 +139,11 @@ static void ages_take_precedence_over_timestamps(void **state UNUSED)
 
 static void writes_back_the_page_that_it_read(void **state UNUSED)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     const char *text = "{\"id\":\"0123456789abcdef\",\"to\":\"dc-sms\",\"as\":\"1f0c2e\",\"at_ms\":"
                        "5000,\"step\":1,\"refused\":true}";
-    struct json_object *o = parse(text), *without_id = parse("{\"to\":\"dc-sms\"}");
+    const struct json_view *o = parse(text, scratch);
+    const struct json_view *without_id = parse("{\"to\":\"dc-sms\"}", scratch);
     struct buf b CLEARED = BUF_EMPTY;
     struct standby_sent_page p;
     struct json_writer w;
@@ -153,8 +153,6 @@ static void writes_back_the_page_that_it_read(void **state UNUSED)
     json_writer_init(&w, &b);
     standby_sent_page_write(&w, &p);
     assert_str_eq(buf_str(&b), text);
-    json_object_put(o);
-    json_object_put(without_id);
 }
 
 static void numbers_order_only_steps_that_were_taken_together(void **state UNUSED)
@@ -183,20 +181,20 @@ static void numbers_order_only_steps_that_were_taken_together(void **state UNUSE
 
 static void older_releases_read_an_ack_beside_a_snooze_as_that_snooze(void **state UNUSED)
 {
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
     struct standby_record r = {.id = "a",
                                .ack = {.id = "b", .timeout_ms = 5, .legacy_snooze_ms = 70}};
     struct buf b CLEARED = BUF_EMPTY;
-    struct json_object *o = NULL;
+    const struct json_view *o = NULL;
     struct json_writer w;
 
     json_begin(&w, &b);
     standby_record_write(&w, &r, STR_EMPTY);
-    assert_int_equal(json_parse_object(json_end(&w), &o, NULL), 0);
+    assert_int_equal(json_view_parse_object(json_end(&w), scratch, &o, NULL), 0);
     assert_contains(b.p, "\"ack_timeout_ms\":70,\"ack_snoozed\":true");
     assert_int_equal(standby_record_read(o, STANDBY_READER_GLOBAL, (struct now){0}, &r, NULL, NULL),
                      0);
     assert_true(!r.ack.snoozed && r.ack.timeout_ms == 5 && r.ack.legacy_snooze_ms == 70);
-    json_object_put(o);
 }
 
 int main(void)
