@@ -1,5 +1,6 @@
 #include "common/cli/check/check_global.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/cli/check/check_access.h"
 #include "common/cli/check/check_buttons.h"
@@ -662,8 +663,8 @@ void check_hub_permission(struct str hub, const struct hub_sites *listed, int li
                           const struct check *check, struct error_list *warnings)
 {
     struct buf names CLEARED = BUF_EMPTY;
+    struct short_list list = {.out = &names, .max = SITES_NAMED_MAX};
     const char *path = NULL;
-    size_t n = 0;
 
     for (size_t i = 0; i < listed->sites_n; i++) {
         struct str site = listed->sites[i];
@@ -672,11 +673,9 @@ void check_hub_permission(struct str hub, const struct hub_sites *listed, int li
         if (file == NULL)
             continue;
         path = file;
-        if (n++ < SITES_NAMED_MAX)
-            buf_add_fmt(&names, "%s" STR_FMT, n > 1 ? ", " : "", STR_ARG(site));
+        short_list_add(&list, site);
     }
-    if (n > SITES_NAMED_MAX)
-        buf_add_fmt(&names, " and %zu more", n - SITES_NAMED_MAX);
+    short_list_end(&list);
     if (path != NULL)
         error_list_add(warnings, line,
                        "hub " STR_FMT " is not permitted to report for " STR_FMT

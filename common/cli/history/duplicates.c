@@ -3,6 +3,7 @@
 #include "common/base/json/json.h"
 #include "common/base/map.h"
 #include "common/base/text/search.h"
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/cli/history/history.h"
 #include "common/cli/history/history_incident_text.h"
@@ -217,8 +218,7 @@ static void print_one(const struct duplicate_search *c, const struct duplicate *
         buf_add_fmt(&b, " by " STR_FMT, STR_ARG(edge));
     buf_add_str(&b, STR(" about "));
     history_events_add_alert(c->events, d->fp, &b);
-    if (d->alerts_n > 1)
-        buf_add_fmt(&b, " and %zu more", d->alerts_n - 1);
+    short_list_add_suffix(&b, d->alerts_n, 1);
     buf_add_fmt(&b, " because %s", d->why);
     if (d->before != NULL) {
         buf_add_fmt(&b, "; the previous notification was sent at %s",

@@ -3,6 +3,7 @@
 #include "common/cli/history/explain_facts.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/cli/config/label_typos.h"
 #include "common/cli/history/history_text.h"
@@ -225,8 +226,7 @@ static void add_others(const struct explain_context *s, const struct firing *f,
             continue;
         buf_add_str(b, STR(" The same notification included "));
         history_add_alert(b, fp, s->history->alerts, s->arena);
-        if (n > 2)
-            buf_add_fmt(b, " and %lld more", (long long)n - 2);
+        short_list_add_suffix(b, (size_t)n, 2);
         buf_add_char(b, '.');
         return;
     }

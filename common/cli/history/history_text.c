@@ -1,6 +1,7 @@
 #include "common/cli/history/history_text.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/base/text/short_list.h"
 #include "common/cli/history/history_incident_text.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/json_labels.h"
@@ -65,20 +66,18 @@ void history_add_silence(struct buf *b, struct str id)
 static void add_list(struct buf *b, struct json_object *list, int64_t n, const char *state,
                      struct json_object *alerts, struct arena *a)
 {
-    int64_t named = 0;
+    struct short_list named = {.out = b, .max = NAMED_MAX};
 
     if (n == 0)
         return;
     buf_add_fmt(b, "; %s: ", state);
     JSON_EACH (list, it) {
-        if (named == NAMED_MAX || !json_object_is_type(it.o, json_type_string))
+        if (named.n == named.max || !json_object_is_type(it.o, json_type_string))
             break;
-        if (named++ > 0)
-            buf_add_str(b, STR(", "));
-        history_add_alert(b, json_str(it.o), alerts, a);
+        if (short_list_next(&named))
+            history_add_alert(b, json_str(it.o), alerts, a);
     }
-    if (n > named)
-        buf_add_fmt(b, " and %lld more", (long long)(n - named));
+    short_list_add_suffix(b, (size_t)max_i64(n, 0), named.n);
 }
 
 void history_add_failure_reason(struct buf *b, struct str cause)

@@ -1,5 +1,6 @@
 #include "common/cli/import/output.h"
 
+#include "common/base/text/short_list.h"
 #include "common/cli/import/comparison.h"
 #include "common/cli/import/files.h"
 #include "common/cli/lib/temp_directory.h"
@@ -47,13 +48,13 @@ static const char *policy_title(const struct import_policy *p)
 /* The list of names can be short, because the files repeat the note at each object. */
 static void add_note(struct buf *b, const struct import_note *note)
 {
+    struct short_list list = {.out = b, .max = NOTE_NAMES_SHOWN, .opening = " "};
     size_t n = note->names.n;
 
     buf_add_fmt(b, "  %s", n > 0 ? note->kind : "");
-    for (size_t i = 0; i < n && i < NOTE_NAMES_SHOWN; i++)
-        buf_add_fmt(b, "%s %s", i > 0 ? "," : "", note->names.v[i]);
-    if (n > NOTE_NAMES_SHOWN)
-        buf_add_fmt(b, " and %zu more", n - NOTE_NAMES_SHOWN);
+    for (size_t i = 0; i < n; i++)
+        short_list_add(&list, str_from(note->names.v[i]));
+    short_list_end(&list);
     buf_add_fmt(b, "%s%s\n", n > 0 ? ": " : "", note->text);
 }
 

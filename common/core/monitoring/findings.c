@@ -1,6 +1,7 @@
 #include "common/core/monitoring/findings.h"
 
 #include "common/base/ascii_and_encodings.h"
+#include "common/base/text/short_list.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/expiry_bands.h"
@@ -213,18 +214,17 @@ void findings_add_outage(struct findings *f, const char *node, const char *optio
                          const struct outage *o, size_t others, bool pages, int64_t mono_ms)
 {
     if (mono_ms - o->last_mono_ms < MS_PER_DAY)
-        findings_add(
-            f, CHECK_RECEIVERS,
-            pages && mono_ms - o->last_mono_ms < MS_PER_H ? CHECK_CRITICAL : CHECK_WARNING,
-            arena_fmt(f->arena,
-                      "Fix the receiver, and then send it a test notification: tocsinctl "
-                      "receivers retest %s %s",
-                      findings_shell_word(f->arena, o->entry), option)
-                .p,
-            "The last delivery from %s to " STR_FMT "%s failed %s ago: %s", node, STR_ARG(o->entry),
-            others > 0 ? arena_fmt(f->arena, " and %zu more with the same credentials", others).p
-                       : "",
-            findings_duration(f->arena, mono_ms - o->last_mono_ms), o->error);
+        findings_add(f, CHECK_RECEIVERS,
+                     pages && mono_ms - o->last_mono_ms < MS_PER_H ? CHECK_CRITICAL : CHECK_WARNING,
+                     arena_fmt(f->arena,
+                               "Fix the receiver, and then send it a test notification: tocsinctl "
+                               "receivers retest %s %s",
+                               findings_shell_word(f->arena, o->entry), option)
+                         .p,
+                     "The last delivery from %s to " STR_FMT "%s%s failed %s ago: %s", node,
+                     STR_ARG(o->entry), short_list_suffix(f->arena, others + 1, 1),
+                     others > 0 ? " with the same credentials" : "",
+                     findings_duration(f->arena, mono_ms - o->last_mono_ms), o->error);
 }
 
 void findings_try_page(struct findings *f, enum check check, const char *node,

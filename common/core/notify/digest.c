@@ -2,6 +2,7 @@
 
 #include "common/base/arrays.h"
 #include "common/base/hash.h"
+#include "common/base/text/short_list.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/core/integrations/notice_alert_selection.h"
@@ -141,16 +142,15 @@ static enum notice_event event_of(const struct notice_digest *d)
 static struct str title_of(const struct notice_digest *d, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
+    struct short_list list = {.out = &b, .max = TITLE_NAMES};
 
     buf_add_fmt(&b, "%zu %s: ", d->count, d->counts[NOTICE_PAGE] > 0 ? "incidents" : "updates");
     for (size_t i = 0; i < d->listed_n && i < TITLE_NAMES; i++) {
         struct str name = notice_full_title(a, d->listed[i]->title, d->listed[i]->detail);
 
-        buf_add_fmt(&b, "%s" STR_FMT, i > 0 ? ", " : "",
-                    STR_ARG(str_sub(name, 0, utf8_truncated_length(name, TITLE_NAME_BYTES_MAX))));
+        short_list_add(&list, str_sub(name, 0, utf8_truncated_length(name, TITLE_NAME_BYTES_MAX)));
     }
-    if (d->count > TITLE_NAMES)
-        buf_add_fmt(&b, " and %zu more", d->count - TITLE_NAMES);
+    short_list_add_suffix(&b, d->count, TITLE_NAMES);
     return buf_take(&b, a);
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/text/search.h"
+#include "common/base/text/short_list.h"
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
 #include "common/core/model/site_label.h"
@@ -362,8 +363,8 @@ struct str alert_subject_list(struct arena *a, const struct alert_subject *const
         buf_add_str(&b, own);
     }
     listed += listed == 0 && shared.n > 0;
-    if (listed > 0 && total > listed)
-        buf_add_fmt(&b, " and %zu more", total - listed);
+    if (listed > 0)
+        short_list_add_suffix(&b, total, listed);
     return buf_take(&b, a);
 }
 

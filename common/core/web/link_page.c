@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/readable_time.h"
 #include "common/base/text/search.h"
+#include "common/base/text/short_list.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
@@ -196,8 +197,7 @@ static void add_facts(struct buf *b, const struct json_view *incident, struct st
         if (it < sites->v + LISTED_MAX && it->kind == JSON_STRING)
             add(b, it == sites->v ? "$" : ", $", it->text);
     }
-    if (json_view_count(sites) > LISTED_MAX)
-        buf_add_fmt(b, " and %zu more", sites->n - LISTED_MAX);
+    short_list_add_suffix(b, json_view_count(sites), LISTED_MAX);
     add_fact(b, "Started", started);
     add(b, "</dl>");
 }

@@ -1,5 +1,6 @@
 #include "edge/core/health/site_monitors.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
 #include "edge/core/config/config.h"
@@ -87,5 +88,5 @@ void site_monitors_findings(const struct edge_config *c, struct findings *f)
                      "Hub " STR_FMT " has no heartbeat monitor for site " STR_FMT
                      "%s. If such a site is lost, its alerts expire and no one is paged.",
                      STR_ARG(c->federation->site), STR_ARG(first),
-                     n > 1 ? arena_fmt(f->arena, " and %zu more", n - 1).p : "");
+                     short_list_suffix(f->arena, n, 1));
 }

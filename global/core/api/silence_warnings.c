@@ -1,5 +1,6 @@
 #include "global/core/api/silence_warnings.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/facts/attachments.h"
 #include "common/core/monitoring/silence_reach.h"
@@ -171,7 +172,7 @@ static struct str inhibition_warning(const struct global *g, const struct silenc
                      "this silence lets the inhibited incident %.8s%s page, because a silenced "
                      "alert does not inhibit other incidents; acknowledge or snooze the source "
                      "instead, or also silence the inhibited alerts",
-                     example->id, n > 1 ? arena_fmt(a, " and %zu more", n - 1).p : "");
+                     example->id, short_list_suffix(a, n, 1));
 }
 
 /* ---- Causes of outages ---- */

@@ -1,5 +1,6 @@
 #include "global/core/config/oncall_coverage_check.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "global/core/config/local_time.h"
 #include "global/core/config/policy_reach.h"
@@ -151,19 +152,19 @@ static void report_gaps(const struct team *t, const struct gaps *gaps, const str
 {
     struct arena *a = arena_new(0);
     struct buf b CLEARED = BUF_EMPTY;
+    struct short_list list = {.out = &b, .max = GAPS_SHOWN};
     int64_t all_ms = 0;
 
     for (size_t i = 0; i < gaps->n; i++) {
         struct gap g = gaps->v[i];
 
         all_ms += g.until_ms - g.from_ms;
-        if (i < GAPS_SHOWN)
-            buf_add_fmt(&b, "%s" STR_FMT " to " STR_FMT, i > 0 ? ", " : "",
+        if (short_list_next(&list))
+            buf_add_fmt(&b, STR_FMT " to " STR_FMT,
                         STR_ARG(zone_rfc3339(a, s->time_zone, g.from_ms, zones)),
                         STR_ARG(zone_rfc3339(a, s->time_zone, g.until_ms, zones)));
     }
-    if (gaps->n > GAPS_SHOWN)
-        buf_add_fmt(&b, " and %zu more", gaps->n - GAPS_SHOWN);
+    short_list_end(&list);
     if (t->parent == NULL && s->intended_gaps.n > 0)
         buf_add_str(&b, STR("; intended_gaps does not apply to the root team, because its "
                             "incidents cannot escalate to another team"));

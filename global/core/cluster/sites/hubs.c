@@ -2,6 +2,7 @@
 
 #include "common/base/arrays.h"
 #include "common/base/json/json_fields.h"
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/findings.h"
 #include "global/core/cluster/node/node.h"
@@ -182,7 +183,7 @@ struct str_list known_site_names(const struct global *g, struct arena *a)
 void hubs_check_edge(const struct global *g, const struct stream *s, struct findings *f)
 {
     struct buf names CLEARED = BUF_EMPTY;
-    size_t n = 0;
+    struct short_list list = {.out = &names, .max = FORBIDDEN_NAMED_MAX};
 
     for (size_t k = 0; k < s->hub.list.sites_n; k++) {
         struct str site = s->hub.list.sites[k];
@@ -190,12 +191,10 @@ void hubs_check_edge(const struct global *g, const struct stream *s, struct find
         if (str_eq_c(site, s->site->name) ||
             hub_permits(node_config(g), str_from(s->site->name), site))
             continue;
-        if (n++ < FORBIDDEN_NAMED_MAX)
-            buf_add_fmt(&names, "%s" STR_FMT, n > 1 ? ", " : "", STR_ARG(site));
+        short_list_add(&list, site);
     }
-    if (n > FORBIDDEN_NAMED_MAX)
-        buf_add_fmt(&names, " and %zu more", n - FORBIDDEN_NAMED_MAX);
-    if (n > 0)
+    short_list_end(&list);
+    if (list.n > 0)
         findings_add(f, CHECK_CONFIGURATION, CHECK_WARNING,
                      "Permit these sites under hubs in global.yml, or remove them from reports_for "
                      "in federation.yml.",

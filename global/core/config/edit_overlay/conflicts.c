@@ -1,6 +1,7 @@
 #include "global/core/config/edit_overlay/conflicts.h"
 
 #include "common/base/arrays.h"
+#include "common/base/text/short_list.h"
 #include "global/core/config/edit_overlay/scope.h"
 #include "global/core/config/schedule_teams.h"
 
@@ -95,7 +96,7 @@ static struct names people_in(const struct global_config *c, struct edit_key key
 
 static void add_difference(struct buf *b, const char *opening, struct names in, struct names except)
 {
-    size_t n = 0;
+    struct short_list list = {.out = b, .max = NAMES_SHOWN_MAX, .opening = opening};
 
     for (size_t i = 0; i < in.n; i++) {
         if (i > 0 && str_eq(in.v[i], in.v[i - 1]))
@@ -103,12 +104,10 @@ static void add_difference(struct buf *b, const char *opening, struct names in, 
         if (except.n > 0 &&
             bsearch(&in.v[i], except.v, except.n, sizeof(*in.v), order_by_str) != NULL)
             continue;
-        if (n++ < NAMES_SHOWN_MAX)
-            buf_add_fmt(b, "%s" STR_FMT, n == 1 ? opening : ", ", STR_ARG(in.v[i]));
+        short_list_add(&list, in.v[i]);
     }
-    if (n > NAMES_SHOWN_MAX)
-        buf_add_fmt(b, " and %zu more", n - NAMES_SHOWN_MAX);
-    if (n > 0)
+    short_list_end(&list);
+    if (list.n > 0)
         buf_add_char(b, '.');
 }
 

@@ -1,5 +1,6 @@
 #include "global/core/config/edit_overlay/pending_changes.h"
 
+#include "common/base/text/short_list.h"
 #include "global/core/config/display_name.h"
 #include "global/core/config/edit_overlay/substitution.h"
 #include "global/core/config/layer_versions.h"
@@ -59,19 +60,17 @@ static size_t position_of(const struct schedule_layer *l, const struct person *p
 static void add_difference(struct buf *b, const char *opening, const struct schedule_layer *in,
                            const struct schedule_layer *except)
 {
-    size_t n = 0;
+    struct short_list list = {.out = b, .max = NAMES_SHOWN_MAX, .opening = opening};
 
     for (size_t i = 0; i < in->people_n; i++) {
         const struct person *p = in->people[i];
 
         if (position_of(except, p) < except->people_n || position_of(in, p) < i)
             continue;
-        if (n++ < NAMES_SHOWN_MAX)
-            buf_add_fmt(b, "%s" STR_FMT, n == 1 ? opening : ", ", STR_ARG(person_display_name(p)));
+        short_list_add(&list, person_display_name(p));
     }
-    if (n > NAMES_SHOWN_MAX)
-        buf_add_fmt(b, " and %zu more", n - NAMES_SHOWN_MAX);
-    if (n > 0)
+    short_list_end(&list);
+    if (list.n > 0)
         buf_add_char(b, '.');
 }
 

@@ -1,5 +1,6 @@
 #include "global/core/health/status/answer.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/cluster/node/node.h"
@@ -136,9 +137,8 @@ static enum check_state write_checks(struct answer *t)
             summary = arena_fmt(t->a, "%zu problem%s", n, n == 1 ? "" : "s");
         } else if (needs_all(c) && t->unchecked > 0) {
             state = CHECK_UNKNOWN;
-            summary = arena_fmt(
-                t->a, "not checked on %s%s", t->unchecked_name,
-                t->unchecked > 1 ? arena_fmt(t->a, " and %zu more", t->unchecked - 1).p : "");
+            summary = arena_fmt(t->a, "not checked on %s%s", t->unchecked_name,
+                                short_list_suffix(t->a, t->unchecked, 1));
         } else if (needs_current_release(c) && t->partial_name != NULL) {
             state = CHECK_UNKNOWN;
             summary = arena_fmt(t->a, "not fully checked on %s", t->partial_name);

@@ -1,3 +1,4 @@
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/config/policy_reach.h"
@@ -55,24 +56,20 @@ static void check_trials(struct answer *t)
 {
     const struct global_config *c = node_config(t->g);
     struct buf names CLEARED = BUF_EMPTY;
-    size_t n = 0;
+    struct short_list list = {.out = &names, .max = TRIAL_TEAMS_NAMED_MAX};
 
     for (size_t i = 0; i < c->teams_n; i++) {
-        if (!c->teams[i].policy->trial)
-            continue;
-        if (n < TRIAL_TEAMS_NAMED_MAX)
-            buf_add_fmt(&names, "%s" STR_FMT, n > 0 ? ", " : "", STR_ARG(c->teams[i].name));
-        n++;
+        if (c->teams[i].policy->trial)
+            short_list_add(&list, c->teams[i].name);
     }
-    if (n == 0)
+    if (list.n == 0)
         return;
-    if (n > TRIAL_TEAMS_NAMED_MAX)
-        buf_add_fmt(&names, " and %zu more", n - TRIAL_TEAMS_NAMED_MAX);
+    short_list_end(&list);
     findings_add(&t->f, CHECK_ONCALL, CHECK_WARNING,
                  "Restore each team's escalation_policy, and reset any edit of it, before you "
                  "disconnect its old pager.",
-                 "A trial policy, which wakes no one, applies to %s %s.", n == 1 ? "team" : "teams",
-                 names.p);
+                 "A trial policy, which wakes no one, applies to %s %s.",
+                 list.n == 1 ? "team" : "teams", names.p);
 }
 
 void answer_check_on_call(struct answer *t)

@@ -1,4 +1,5 @@
 /* Combines the edges' reports on each team's path, and follows the path through the global tier. */
+#include "common/base/text/short_list.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/silence_reach.h"
@@ -78,9 +79,7 @@ static const char *tally_text(const struct tally *all, const char *title, struct
 {
     if (all->n == 0)
         return "";
-    return arena_fmt(a, "; %s: %s%s", title, all->first,
-                     all->n > 1 ? arena_fmt(a, " and %zu more", all->n - 1).p : "")
-        .p;
+    return arena_fmt(a, "; %s: %s%s", title, all->first, short_list_suffix(a, all->n, 1)).p;
 }
 
 static const char *example_text(const struct team_path *p, struct arena *a)

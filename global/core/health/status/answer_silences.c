@@ -1,3 +1,4 @@
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/monitoring/silence_reach.h"
 #include "global/core/cluster/node/node.h"
@@ -23,7 +24,7 @@ static void add_name(struct names *all, const char *kind, struct str name)
 static const char *names_text(const struct names *all, struct arena *a)
 {
     return arena_fmt(a, STR_FMT "%s", STR_ARG(buf_str(&all->text)),
-                     all->n > NAMES_MAX ? arena_fmt(a, " and %zu more", all->n - NAMES_MAX).p : "")
+                     short_list_suffix(a, all->n, NAMES_MAX))
         .p;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/arrays.h"
 #include "common/base/hash.h"
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/decide/decide.h"
 #include "common/core/escalation/facts/attachments.h"
@@ -112,17 +113,14 @@ static int64_t page_further_outage(struct global *g, struct incident *alarm, int
 static struct str list_names(struct str *v, size_t n, size_t most, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
-    size_t distinct = 0;
+    struct short_list list = {.out = &b, .max = most};
 
     qsort(v, n, sizeof(*v), order_by_str);
     for (size_t k = 0; k < n; k++) {
-        if (k > 0 && str_eq(v[k - 1], v[k]))
-            continue;
-        if (distinct++ < most)
-            buf_add_fmt(&b, "%s" STR_FMT, k > 0 ? ", " : "", STR_ARG(v[k]));
+        if (k == 0 || !str_eq(v[k - 1], v[k]))
+            short_list_add(&list, v[k]);
     }
-    if (distinct > most)
-        buf_add_fmt(&b, " and %zu more", distinct - most);
+    short_list_end(&list);
     return buf_take(&b, a);
 }
 

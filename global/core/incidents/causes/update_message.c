@@ -1,5 +1,6 @@
 #include "global/core/incidents/causes/update_message.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/facts/attachments.h"
 #include "global/core/cluster/node/node.h"
@@ -49,16 +50,16 @@ static struct str describe_handling(const struct global *g, const struct inciden
     struct str responder = user_display_name(node_config(g), ack_last_user(cause));
     struct site_names sites = {.n = 0};
     struct buf b = BUF_EMPTY;
+    struct short_list list = {.out = &b, .max = SITES_NAMED_MAX, .opening = " at "};
 
     if (cause->facts.resolved || responder.n == 0)
         return STR_EMPTY;
     VEC_EACH (attached, struct incident *const, i)
         survivors_add_sites(g, *i, &sites, a);
     buf_add_fmt(&b, STR_FMT " is handling it", STR_ARG(responder));
-    for (size_t n = 0; n < sites.n && n < SITES_NAMED_MAX; n++)
-        buf_add_fmt(&b, "%s" STR_FMT, n == 0 ? " at " : ", ", STR_ARG(sites.v[n]));
-    if (sites.n > SITES_NAMED_MAX)
-        buf_add_fmt(&b, " and %zu more", sites.n - SITES_NAMED_MAX);
+    for (size_t n = 0; n < sites.n; n++)
+        short_list_add(&list, sites.v[n]);
+    short_list_end(&list);
     if (attached->n > 0)
         buf_add_fmt(&b, ", with %zu attached incident%s", attached->n, attached->n == 1 ? "" : "s");
     buf_add_char(&b, '.');
@@ -71,7 +72,7 @@ static void add_attachments(const struct global *g, struct buf *b, const struct 
 {
     int64_t own_end_ms = TIME_NEVER, any_end_ms = TIME_NEVER;
     struct buf titles CLEARED = BUF_EMPTY;
-    size_t own = 0;
+    struct short_list own = {.out = &titles, .max = INCIDENTS_NAMED_MAX, .opening = ": "};
 
     VEC_EACH (&u->attached, struct incident *const, i) {
         int64_t end_ms = ack_snooze_end_wall_ms(g, attachment_snooze(&(*i)->facts));
@@ -80,13 +81,12 @@ static void add_attachments(const struct global *g, struct buf *b, const struct 
         if (!update_recipient_has_team(&u->recipients, to, (*i)->team))
             continue;
         own_end_ms = min_i64(own_end_ms, end_ms);
-        if (own++ < INCIDENTS_NAMED_MAX)
-            buf_add_fmt(&titles, "%s%s", own == 1 ? ": " : ", ", short_title(*i, a).p);
+        if (short_list_next(&own))
+            buf_add_fmt(&titles, "%s", short_title(*i, a).p);
     }
-    if (own > INCIDENTS_NAMED_MAX)
-        buf_add_fmt(&titles, " and %zu more", own - INCIDENTS_NAMED_MAX);
+    short_list_end(&own);
     buf_add_fmt(b, " Attached until %s" STR_FMT ".",
-                display_time(g, to->person, own > 0 ? own_end_ms : any_end_ms, a).p,
+                display_time(g, to->person, own.n > 0 ? own_end_ms : any_end_ms, a).p,
                 STR_ARG(buf_str(&titles)));
 }
 

@@ -1,5 +1,6 @@
 #include "global/core/incidents/handover/open_incidents.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
@@ -140,12 +141,12 @@ static void add_problem(const struct global *g, struct buf *b, const struct inci
     struct str subject = s.named.n > 0 ? alerts_subject(a, listed_reports_copy(&s.named, a),
                                                         s.named.n, s.named.total, title)
                                        : STR_EMPTY;
+    struct short_list sites = {.out = b, .max = SITES_NAMED_MAX, .opening = " at "};
 
     add_shortened(b, title, TITLE_BYTES_MAX);
-    for (size_t k = 0; k < s.sites_n && k < SITES_NAMED_MAX; k++)
-        buf_add_fmt(b, "%s" STR_FMT, k == 0 ? " at " : ", ", STR_ARG(s.sites[k]));
-    if (s.sites_n > SITES_NAMED_MAX)
-        buf_add_fmt(b, " and %zu more", s.sites_n - SITES_NAMED_MAX);
+    for (size_t k = 0; k < s.sites_n; k++)
+        short_list_add(&sites, s.sites[k]);
+    short_list_end(&sites);
     if (subject.n > 0) {
         buf_add_str(b, STR(": "));
         add_shortened(b, subject, SUBJECT_BYTES_MAX);

@@ -1,5 +1,6 @@
 #include "global/core/incidents/standby/resume_after_standby.h"
 
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/snooze.h"
@@ -617,18 +618,16 @@ void standby_on_progress(struct global *g, const struct stream *s, struct out *o
 struct str standby_describe_open_incidents(const struct global *g, const struct site *site,
                                            struct arena *a)
 {
-    struct str text = STR_EMPTY;
-    size_t n = 0;
+    struct buf b = BUF_EMPTY;
+    struct short_list list = {.out = &b, .max = OPEN_LISTED_MAX};
 
     for (const struct incident *i = active_first(g); i != NULL; i = active_next(i)) {
         if (i->facts.resolved || i->system != NULL ||
             !incident_has_reporting_site(i, str_from(site->name)))
             continue;
-        if (n++ < OPEN_LISTED_MAX)
-            text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,
-                             incident_state(i));
+        if (short_list_next(&list))
+            buf_add_fmt(&b, "%s (%s)", i->title, incident_state(i));
     }
-    if (n > OPEN_LISTED_MAX)
-        text = arena_fmt(a, STR_FMT " and %zu more", STR_ARG(text), n - OPEN_LISTED_MAX);
-    return text;
+    short_list_end(&list);
+    return buf_take(&b, a);
 }

@@ -1,6 +1,7 @@
 #include "global/core/incidents/standby/team_notices.h"
 
 #include "common/base/arrays.h"
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/reported_alerts.h"
@@ -127,25 +128,26 @@ static struct str headline(const struct site *site, struct items items, struct a
     struct str title = incident_shown_title(items.v[0].incident, a);
 
     return arena_fmt(a, "Acknowledged on standby at %s: " STR_FMT " (by %s)%s", site->name,
-                     STR_ARG(title), items.v[0].ack->by,
-                     items.n > 1 ? arena_fmt(a, " and %zu more", items.n - 1).p : "");
+                     STR_ARG(title), items.v[0].ack->by, short_list_suffix(a, items.n, 1));
 }
 
 static struct str summary(const struct site *site, struct items items, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
+    struct short_list list = {.out = &b, .max = LISTED_MAX};
 
     buf_add_fmt(&b,
                 "While site %s was disconnected, someone outside team " STR_FMT " acknowledged ",
                 site->name, STR_ARG(items.v[0].incident->team->name));
-    for (size_t n = 0; n < items.n && n < LISTED_MAX; n++) {
+    for (size_t n = 0; n < items.n; n++) {
+        if (!short_list_next(&list))
+            continue;
         struct str title = incident_shown_title(items.v[n].incident, a);
 
-        buf_add_fmt(&b, "%s" STR_FMT " (%.8s, by %s)", n > 0 ? ", " : "", STR_ARG(title),
-                    items.v[n].incident->id, items.v[n].ack->by);
+        buf_add_fmt(&b, STR_FMT " (%.8s, by %s)", STR_ARG(title), items.v[n].incident->id,
+                    items.v[n].ack->by);
     }
-    if (items.n > LISTED_MAX)
-        buf_add_fmt(&b, " and %zu more", items.n - LISTED_MAX);
+    short_list_end(&list);
     buf_add_fmt(&b, ". %s still open, so check whether your team needs to take over.",
                 items.n == 1 ? "The incident is" : "The incidents are");
     return buf_take(&b, a);

@@ -1,5 +1,6 @@
 /* Folds similar events into lines, and describes each line. */
 #include "common/base/arrays.h"
+#include "common/base/text/short_list.h"
 #include "common/base/vec.h"
 #include "global/core/views/incidents/event_text.h"
 #include "global/core/views/postmortem/postmortem.h"
@@ -27,7 +28,8 @@ static struct str list_values(const struct postmortem *p, const struct postmorte
     struct str *all = ARENA_ARRAY(scratch, struct str, line->n);
     struct str *listed = ARENA_ARRAY(scratch, struct str, most);
     struct buf b CLEARED = BUF_EMPTY;
-    size_t all_n = 0, listed_n = 0, distinct = 1;
+    struct short_list list = {.out = &b, .max = most};
+    size_t all_n = 0, distinct = 1;
 
     for (size_t n = 0; n < line->n; n++) {
         struct str value = field(line->events[n]);
@@ -35,18 +37,17 @@ static struct str list_values(const struct postmortem *p, const struct postmorte
         if (value.n == 0)
             continue;
         all[all_n++] = value;
-        if (listed_n == most || str_is_among(value, listed, listed_n))
+        if (list.n == most || str_is_among(value, listed, list.n))
             continue;
-        buf_add_fmt(&b, "%s" STR_FMT, listed_n > 0 ? ", " : "", STR_ARG(value));
-        listed[listed_n++] = value;
+        listed[list.n] = value;
+        short_list_add(&list, value);
     }
     if (all_n == 0)
         return STR_EMPTY;
     qsort(all, all_n, sizeof(*all), order_by_str);
     for (size_t n = 1; n < all_n; n++)
         distinct += !str_eq(all[n - 1], all[n]);
-    if (distinct > listed_n)
-        buf_add_fmt(&b, " and %zu more", distinct - listed_n);
+    short_list_add_suffix(&b, distinct, list.n);
     return arena_str(p->request->arena, buf_str(&b));
 }
 
