@@ -9,7 +9,7 @@ import { KEEP_OPEN, banner, button, dialog, sentence } from "../lib/ui.js";
  * @typedef {import("./editor_effect.js").Preview} Preview
  * @typedef {import("./edited.js").Setting & {key: string, inherited_from?: string, denied: {save?: string, reset?: string}}} Editing
  * @typedef {{users: string[], schedules: string[], receivers: string[], roles: string[], current_entries: number[],
- *   editable_layers?: number[]}} Choices
+ *   editable_layers: number[]}} Choices
  * @typedef {import("./edited.js").Setting & {value: any, choices: Choices}} Setting
  * @typedef {{changed: () => void, redraw: (focus: string) => void}} Events
  *     A field calls `changed`. A button that adds, moves or removes fields calls `redraw` with the ID to focus.

@@ -79,11 +79,10 @@ function personSearch(id, names, { layer, turns }, add) {
 
 /**
  * @param {{choice: string, date: string}} timing
- * @param {boolean} hasDates False if the node runs an older release.
  * @param {Events} on
  */
-function timingFields(timing, hasDates, on) {
-  const choices = { "next-handoff": "At the next handoff", now: "Now", ...(hasDates ? { date: "On a date" } : {}) };
+function timingFields(timing, on) {
+  const choices = { "next-handoff": "At the next handoff", now: "Now", date: "On a date" };
   const menu = select("effective", Object.entries(choices), timing.choice);
   const date = input("effective-date", { type: "date", required: "", value: timing.date }, text => { timing.date = text; }, on);
   menu.addEventListener("change", () => {
@@ -137,7 +136,7 @@ export function rotationForm(timeZone, { value, choices }, on) {
   /** @type {Draft[]} */
   const drafts = /** @type {Layer[]} */ (value).map((layer, origin) => ({ layer, origin,
     turns: layer.users.map((entry, n) => ({ names: [entry].flat().map(String), isCurrent: n === choices.current_entries[origin] })) }))
-    .filter(({ origin }) => choices.editable_layers?.includes(origin) ?? true);
+    .filter(({ origin }) => choices.editable_layers.includes(origin));
   const timing = { choice: "next-handoff", date: "" };
   const pending = drafts.map(({ layer }) => layer.start ?? "").filter(start => start.replace(" ", "T") > isoText(toLocal(now(), zone))).sort().at(-1);
   /** @type {(draft: Draft, n: number) => HTMLElement} */
@@ -157,7 +156,7 @@ export function rotationForm(timeZone, { value, choices }, on) {
       drafts.forEach(dropUnusedDates);
       return [element("p", { class: "soft" }, `Times are in ${zone}.`, drafts.length > 1 ? " Where layers overlap, the last one applies." : ""),
         pending ? banner("info", `This form includes the change that is scheduled for ${pending}.`) : "",
-        ...timingFields(timing, Boolean(choices.editable_layers), on),
+        ...timingFields(timing, on),
         ...drafts.map(card), button("Add layer", addLayer, { shape: "plus", attributes: { id: "layer-add" } })];
     },
     request: () => ({ effective: timing.choice === "date" ? timing.date : timing.choice, keep_current_shift: timing.choice !== "now",

@@ -90,7 +90,7 @@ async function logOut(onLogout, onError) {
 }
 
 /**
- * Shows the logged-in user. Older nodes do not report one.
+ * Shows the logged-in user.
  * @param {HTMLElement} place
  * @param {() => void} onLogout Called when the user logs out, in this tab or another.
  * @param {(e: unknown) => void} onError

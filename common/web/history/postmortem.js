@@ -12,7 +12,7 @@ import { KEEP_OPEN, banner, button, dialog, emptyState, field, heading, panel, s
 /**
  * @typedef {import("./postmortem_lines.js").Line} Line
  * @typedef {{from: string, interval_ms: number, sites: {site: string, firing: number[], standby_pages: number[]}[]}} Chart
- * @typedef {{summary?: string, story?: Line[], folded?: Line[], gaps: {text: string}[], incidents: object[], chart?: Chart,
+ * @typedef {{summary?: string, story: Line[], folded: Line[], gaps: {text: string}[], incidents: object[], chart?: Chart,
  *   events: import("./postmortem_lines.js").Entry[]}} Postmortem
  */
 
@@ -87,14 +87,13 @@ function siteChart({ from, interval_ms, sites }) {
 }
 
 /** @param {Postmortem} timeline */
-function content({ summary = "", story = [], folded, gaps, incidents, chart, events }) {
+function content({ summary = "", story, folded, gaps, incidents, chart, events }) {
   const warning = gaps.length ? [banner("warning", element("strong", {}, "The timeline may be incomplete."), element("ul", {}, ...gaps.map(gap => element("li", {}, gap.text))))] : [];
   if (!events.length) return [...warning, emptyState("history", "No events in this period", "Select a longer period or other teams.")];
-  const lines = folded || events.map((e, n) => ({ ...e, until: e.at, events: [n] })); // A node of an older release does not fold events.
   return [...warning, element("div", { class: chart ? "two" : "" },
     panel("Key events", [lineList("postmortem-story", story, events)], element("span", { class: "postmortem-summary" }, summary)),
     ...(chart ? [panel("Alerts by site", [siteChart(chart)])] : []),
-    panel("Timeline", [lineList("postmortem-events", lines, events)], element("small", {}, `${count(events.length, "event")} in ${count(incidents.length, "incident")}`)))];
+    panel("Timeline", [lineList("postmortem-events", folded, events)], element("small", {}, `${count(events.length, "event")} in ${count(incidents.length, "incident")}`)))];
 }
 
 /**

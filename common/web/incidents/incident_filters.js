@@ -46,7 +46,7 @@ export async function loadChoices(onLoad) {
   if (edge || performance.now() - choicesLoadedAt < CHOICES_MAX_AGE_MS) return;
   try {
     const [{ teams }, list] = await Promise.all([callApi("api/v1/targets"), callApi("api/v1/sites")]);
-    choices = { teams: teams.sort(), sites: [...list.sites, ...list.sites_without_edges || []].map(one => one.site).sort() };
+    choices = { teams: teams.sort(), sites: [...list.sites, ...list.sites_without_edges].map(one => one.site).sort() };
     choicesLoadedAt = performance.now();
     onLoad();
   } catch {

@@ -23,10 +23,8 @@ const CHANGED = "skipped because it was acknowledged, resolved, suppressed or re
  *     of that group that need a response.
  * @returns {Promise<Grouping>}
  */
-export async function loadGroups(query) {
-  const grouping = await callApi(`api/v1/incident-counts?${new URLSearchParams(query)}`);
-  if (!grouping.groups) throw new Error("This node runs an older release. Reload the browser tab to get its version of the interface.");
-  return grouping;
+export function loadGroups(query) {
+  return callApi(`api/v1/incident-counts?${new URLSearchParams(query)}`);
 }
 
 /** @param {number} n */

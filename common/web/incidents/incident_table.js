@@ -9,7 +9,7 @@ import { button, person, severityBadge, stateBadge, table } from "../lib/ui.js";
  * @typedef {import("./incident.js").Incident & {summary?: string, responder_names?: string[], folded?: number, folded_attached?: number,
  *   denied?: Record<string, string>}} Row
  * @typedef {{open: number, triggered: number, acknowledged: number, resolved: number, unacknowledged: number, suppressed: number,
- *   triggered_suppressed?: number}} Counts
+ *   triggered_suppressed: number}} Counts
  * @typedef {{incidents: Row[], matching: number, folded?: number, folded_attached?: number, counts: Counts, denied?: Record<string, string>,
  *   standby?: boolean, idle?: string}} Listing
  * @typedef {(work: () => Promise<unknown>) => unknown} Run
@@ -33,8 +33,6 @@ const NAMES_SHOWN = 3;
 export async function loadIncidents(filters) {
   /** @type {Listing} */
   const listing = await callApi(`api/v1/incidents?${new URLSearchParams({ state: "open", order: "priority", permissions: "true", ...filters })}`);
-  // During an upgrade, a load balancer may send the request to a node that ignores the filters.
-  if (!listing.counts) throw new Error("This node runs an older release. Reload the browser tab to get its version of the interface.");
   if (edge) for (const i of listing.incidents) i.denied = listing.denied || {}; // An edge's roles apply to all of its incidents.
   return listing;
 }

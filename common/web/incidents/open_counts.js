@@ -3,20 +3,21 @@ import { callApi, element } from "../lib/page.js";
 import { badge } from "../lib/ui.js";
 
 /** @typedef {{triggered: number, acknowledged: number}} Count */
+/** @typedef {Count & {triggered_suppressed: number}} ApiCount */
 /** @typedef {Count & {of: (kind: "team" | "site", name: string) => Count}} OpenCounts */
 
 /**
  * A suppressed incident needs no response, so it does not count as triggered.
- * @param {Count & {triggered_suppressed?: number}} c
+ * @param {ApiCount} c
  * @returns {Count}
  */
 function shown(c) {
-  return { triggered: c.triggered - (c.triggered_suppressed || 0), acknowledged: c.acknowledged };
+  return { triggered: c.triggered - c.triggered_suppressed, acknowledged: c.acknowledged };
 }
 
 /** @returns {Promise<OpenCounts>} */
 export async function loadOpenCounts() {
-  /** @type {Count & Record<"teams" | "sites", (Count & {name: string})[]>} */
+  /** @type {ApiCount & Record<"teams" | "sites", (ApiCount & {name: string})[]>} */
   const { teams, sites, ...all } = await callApi("api/v1/incident-counts");
   const byName = { team: new Map(teams.map(c => [c.name, shown(c)])), site: new Map(sites.map(c => [c.name, shown(c)])) };
   return { ...shown(all), of: (kind, name) => byName[kind].get(name) || { triggered: 0, acknowledged: 0 } };

@@ -37,8 +37,8 @@ export function outageList(outages) {
 
 /**
  * The panel has no heading, so that the user's first incident stays on the first screen of a phone.
- * @param {Outage[]} [outages] A node of an older release does not report them.
+ * @param {Outage[]} outages
  */
-export function outagePanel(outages = []) {
+export function outagePanel(outages) {
   return outages.length ? [element("div", { class: "panel", id: "outages" }, ...outageList(outages))] : [];
 }

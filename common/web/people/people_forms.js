@@ -26,7 +26,7 @@ export function dialogButton(text, id, open, kind = "") {
  * @param {{missing_nodes?: string[]}} response
  */
 export function missingNodes({ missing_nodes: nodes = [] }) {
-  return nodes.length ? [banner("warning", `The change is saved, but these global nodes are unreachable or outdated, and do not apply it yet: ${nodes.join(", ")}.`)] : [];
+  return nodes.length ? [banner("warning", `The change is saved, but these global nodes are unreachable and do not apply it yet: ${nodes.join(", ")}.`)] : [];
 }
 
 /**

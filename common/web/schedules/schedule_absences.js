@@ -11,7 +11,7 @@ import { badge, banner, button, panel, person, table } from "../lib/ui.js";
  * @param {Schedule} s
  * @param {string} zone
  */
-export function absenceBanners({ absences = [] }, zone) {
+export function absenceBanners({ absences }, zone) {
   return absences.flatMap(({ user, on_call: shifts }) => withInstants(shifts.slice(0, 1)).map(first => banner("warning",
     `Warning: ${user} is away but on call: ${spanText(first, zone)}${shifts.length > 1 ? ` (and ${shifts.length - 1} more)` : ""}. Add an override.`)));
 }
@@ -21,7 +21,7 @@ export function absenceBanners({ absences = [] }, zone) {
  * @param {string} zone
  */
 export function absencePanels(s, zone) {
-  const { absences = [], absences_truncated: truncated } = s;
+  const { absences, absences_truncated: truncated } = s;
   if (!absences.length) return [];
   return [panel("Absences", [table("Absences", [
     { name: "User", kind: "primary", cell: a => person(a.user) },

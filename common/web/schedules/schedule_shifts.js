@@ -15,7 +15,7 @@ import { badge, person, withDistinctHues } from "../lib/ui.js";
  * @typedef {OnCall & Row & {name: string, time_zone: string, until?: string, next?: OnCall & {from: string}, teams: string[],
  *   teams_total: number, members: string[]}} Overview
  * @typedef {{id: string, user: string, from: string, until: string, on_call: {from: string, until: string}[]}} ApiAbsence
- * @typedef {Overview & {layers: Row[], overrides: ApiOverride[], absences?: ApiAbsence[], absences_truncated?: boolean,
+ * @typedef {Overview & {layers: Row[], overrides: ApiOverride[], absences: ApiAbsence[], absences_truncated?: boolean,
  *   editable?: boolean, pending_changes?: string[], denied: {override?: string}}} Schedule
  */
 

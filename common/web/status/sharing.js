@@ -24,7 +24,7 @@ let teams;
  * @param {import("./sites.js").SiteList} list
  * @returns {Site[]}
  */
-export function allSites({ sites, sites_without_edges: others = [] }) {
+export function allSites({ sites, sites_without_edges: others }) {
   return [...sites, ...others.map(s => ({ ...s, streams: [] }))];
 }
 

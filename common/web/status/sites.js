@@ -10,13 +10,13 @@ import { badge, button, dialog, emptyState, facts, field, heading, padded, panel
 
 /**
  * A site without edges has no `state`, `reachable` or `duty_holder`.
- * @typedef {{node: string, group: string, live: boolean, reachable?: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number,
+ * @typedef {{node: string, group: string, live: boolean, reachable: boolean, last_seen_ms_ago: number, cursor: number, high: number, firing: number,
  *   url?: string, sharing?: string}} Edge
  * @typedef {{site: string, state?: string, reachable?: boolean, duty_holder?: string, unreachable_since?: string, hubs?: {site: string, reachable: boolean}[],
  *   last_standby_page_at?: string, streams: Edge[], alerts?: Record<string, number>, local?: import("./sharing.js").Sharing,
  *   worst_alerts?: {alertname: string, severity: string}[], roster?: {user: string, schedule?: string}[]}} Site
- * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[], sites_without_edges?: Omit<Site, "streams">[],
- *   outages?: import("../incidents/open_outages.js").Outage[]}} SiteList
+ * @typedef {{node: string, globals: {name: string, url: string}[], denied: {retire?: string}, sites: Site[], sites_without_edges: Omit<Site, "streams">[],
+ *   outages: import("../incidents/open_outages.js").Outage[]}} SiteList
  * @typedef {{state: string, matchers: string, comment: string, starts_at: string, ends_at: string, teams?: string[]}} Maintenance
  * @typedef {{list: SiteList, silences: Maintenance[], counts: import("../incidents/open_counts.js").OpenCounts}} Overview
  */
@@ -36,11 +36,11 @@ function edgesOf(s) {
 }
 
 /**
- * Returns whether the site has edges, and no global node is in contact with them. Older nodes report only their own view.
+ * Returns whether the site has edges, and no global node is in contact with them.
  * @param {Site} s
  */
 function isUnreachable(s) {
-  return !!s.state && !(s.reachable ?? s.state === "live");
+  return !!s.state && !s.reachable;
 }
 
 /** @param {Site} s */
@@ -50,7 +50,7 @@ function lostHubs({ hubs = [] }) {
 
 /** @param {Edge} e */
 function isLost(e) {
-  return !(e.reachable ?? e.live);
+  return !e.reachable;
 }
 
 /**
@@ -241,7 +241,7 @@ async function sitePanel(s, overview, alone) {
   const view = { filter, ...(brief ? UNSUPPRESSED : {}) };
   const alerts = await topAlerts({ ...view, newest_first: String(isCutOff) }, view, alone ? undefined : MAX_NAMES_ON_CARD).catch(() => undefined);
   return panel(s.site, [
-    ...outageList((list.outages || []).filter(o => o.sites.includes(s.site))),
+    ...outageList(list.outages.filter(o => o.sites.includes(s.site))),
     padded(siteFacts(s, overview, brief)),
     ...(alerts ? [element("h3", {}, isCutOff ? "Last known alerts, newest first" : "Most severe alerts"), alerts] : []),
     brief || !s.state ? "" : element("ul", { class: "plain edges", "aria-label": `Edges of ${s.site}` }, ...edgesOf(s).map(e => edgeLine(e, s))),

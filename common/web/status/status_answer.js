@@ -13,7 +13,7 @@ import { badge, banner, button, panel, refreshView, table } from "../lib/ui.js";
  * @property {string} checked_at
  * @property {{name: string, title: string, state: State, summary: string}[]} checks
  * @property {{state: State, problem: string, action: string}[]} problems
- * @property {{note: string, action: string}[]} [notes]
+ * @property {{note: string, action: string}[]} notes
  * @property {Member[]} nodes
  * @property {Site[]} sites
  * @property {{name: string, site: string, last_delivered_at?: string}[]} receivers
@@ -45,7 +45,7 @@ async function checkAgain() {
 }
 
 /** @param {Answer} answer */
-export function answerPanels({ state, summary, checked_at: checkedAt, checks, problems, notes = [], receivers }) {
+export function answerPanels({ state, summary, checked_at: checkedAt, checks, problems, notes, receivers }) {
   return [
     banner(lookOf(state)[1], element("strong", { id: "verdict" }, `${lookOf(state)[0]}: ${summary}`), " Checked ", when(checkedAt), "."),
     ...(problems.length ? [panel("Problems", [table("Problems", [

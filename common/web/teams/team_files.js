@@ -75,8 +75,8 @@ function placeName({ site, group }) {
  * @returns {Promise<HTMLElement[]>}
  */
 export async function differencesPanel() {
-  /** @type {{differences?: Difference[], not_compared?: {node: string, site: string, group: string}[]}} */
-  const { differences = [], not_compared: skipped = [] } = await callApi("api/v1/team-files?files=false");
+  /** @type {{differences: Difference[], not_compared: {node: string, site: string, group: string}[]}} */
+  const { differences, not_compared: skipped } = await callApi("api/v1/team-files?files=false");
   /** @type {HTMLElement[]} */
   const content = [];
   if (differences.length) {
