@@ -313,7 +313,7 @@ OVERRIDE = {"v": 1, "id": "a1", "schedule": "disks", "user": "bob",
 def test_a_new_override_is_summarized(run, stub, args, summary):
     stub.answers["POST", "/api/v1/schedules/disks/overrides"] = (200, OVERRIDE)
     period = "from=2026-01-05T14%3A18%3A50%2B01%3A00&until=2026-01-19T09%3A00%3A00%2B01%3A00"
-    shifts = [{"user": "bob", "planned": "ann"}, {"user": "bob"}, {"user": "bob", "planned": "carol"}, {"user": "bob", "planned": "ann"}]
+    shifts = [{"user": "bob", "replaced": ["ann"]}, {"user": "bob"}, {"user": "bob", "replaced": ["carol", "ann"]}]
     stub.answers["GET", "/api/v1/schedules/disks?" + period] = (200, {"shifts": shifts})
     lines = run("schedule", *args, "--for=14d").stdout.splitlines()
     assert lines[:3] == [f"Created {args[0]} a1 in schedule disks.",

@@ -94,7 +94,7 @@ static int run_show(const struct cli_args *a)
         json_get_array(response.json, "steps", &steps, &err) < 0)
         return cli_fail("%s", response.status == 404 || response.status == 410
                                   ? "this server cannot list standby steps; set --alertmanager.url "
-                                    "to an upgraded edge that has a federation file"
+                                    "to an edge that has a federation file"
                                   : err.text);
     if (am.output == AM_JSON) {
         objects_print_json(&response);
@@ -157,7 +157,7 @@ static int run_drill(const struct cli_args *a)
                       &response, &err) < 0)
         return cli_fail("%s", err.text);
     if (response.status == 404 || response.status == 410)
-        return cli_fail("this server has no drills; set --alertmanager.url to an upgraded edge");
+        return cli_fail("this server has no drills; set --alertmanager.url to an edge");
     if (response.status != 200)
         return cli_fail("%s", cli_response_error(&response));
     results = am_list_of(response.json, "results");

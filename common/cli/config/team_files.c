@@ -58,9 +58,7 @@ static void query_node(struct survey *s, const struct cli_http *first, struct js
     if (node->failure.n > 0)
         return;
     if (cli_http_get(&http, PATH, &node->response, &err) < 0)
-        node->failure = node->response.status == 404
-                            ? STR("it runs a release that does not support team files")
-                            : arena_str(s->arena, str_from(err.text));
+        node->failure = arena_str(s->arena, str_from(err.text));
     else if (!str_eq(am_text_of(node->response.json, "node"), node->name))
         node->failure = STR("another node responded at its URL; check \"globals\" in global.yml");
 }
@@ -82,7 +80,7 @@ static int query_nodes(struct survey *s, const struct cli_http *http)
         long status = first->response.status;
 
         first->failure = STR("no list");
-        if (status == 404 || status == 410) /* An edge, or a global node of an earlier release. */
+        if (status == 404 || status == 410) /* An edge has no team files. */
             return 0;
         cli_warn("cannot check for team files: %s", err.text);
         /* The node's own files can be visible without a login, and that use must not fail. */

@@ -149,8 +149,7 @@ static void select_layers(struct json_object *layers, struct json_object *editab
 }
 
 /* Sets *ret to the members of the request that say when a change of layers takes effect. */
-static int describe_timing(const struct cli_args *a, bool node_has_dates, const char **ret,
-                           struct err *err)
+static int describe_timing(const struct cli_args *a, const char **ret, struct err *err)
 {
     const char *when = cli_get(a, "effective");
     bool is_now = when != NULL ? strcmp(when, "now") == 0 : !cli_on(a, "keep-shift");
@@ -159,8 +158,6 @@ static int describe_timing(const struct cli_args *a, bool node_has_dates, const 
 
     if (is_later && (cli_on(a, "reset") || !cli_on(a, "keep-shift")))
         return err_set(err, -EINVAL, "--reset and --no-keep-shift apply now; omit --effective");
-    if (is_later && !node_has_dates)
-        return err_set(err, -EINVAL, "this node does not support --effective; upgrade it first");
     buf_add_fmt(&b, ",\"keep_current_shift\":%s", is_now ? "false" : "true");
     if (is_later || cli_get(a, "file") == NULL) { /* A file can have its own dates. */
         buf_add_fmt(&b, ",\"effective\":");
@@ -178,7 +175,7 @@ static int describe_change(const struct cli_args *a, struct json_object *setting
     const char *file = cli_get(a, "file"), *timing = "", *before, *value;
     int sources;
 
-    if (cli_has_option(a, "effective") && describe_timing(a, editable != NULL, &timing, err) < 0)
+    if (cli_has_option(a, "effective") && describe_timing(a, &timing, err) < 0)
         return err->code;
     if (editable != NULL && am_list_of(setting, "value") != NULL)
         select_layers(am_list_of(setting, "value"), editable);

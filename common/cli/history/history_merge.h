@@ -29,8 +29,8 @@ struct history_event {
     /* For HISTORY_NOTIFIED, the reason why the notification may be a duplicate, or "". */
     struct str duplicate_cause;
     int64_t starts_at_ms; /* For HISTORY_FIRES, the alert's startsAt. */
-    /* For HISTORY_NOTIFIED, when the group was flushed and when sending began. Both are 0 for older
-     * edges, which do not record them. */
+    /* For HISTORY_NOTIFIED, when the group was flushed and when sending began. Both are 0 if the
+     * entry does not have them, as for a page. */
     int64_t flushed_at_ms, begun_at_ms;
     int64_t tries;
     /* Fingerprints of the firing alerts for a notification or HISTORY_FORWARDED, and otherwise of

@@ -33,8 +33,7 @@ static void add_discovered(struct history_sources *w, bool global, struct str se
         x = add(w, global, am_text_of(it.o, "name"), first);
         x->unavailable_reason = discovered_node_open(first, am_text_of(it.o, "url"), &x->http);
         if (am_text_of(it.o, "url").n == 0)
-            x->unavailable_reason =
-                STR("it is an Alertmanager or an older edge that keeps no history");
+            x->unavailable_reason = STR("it is an Alertmanager, which keeps no history");
     }
 }
 

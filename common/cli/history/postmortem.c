@@ -58,7 +58,7 @@ static void print_tables(struct json_object *o, bool lists_all)
 {
     struct str summary = am_text_of(o, "summary");
 
-    /* The summary is missing if there are no events, or if the node runs an older release. */
+    /* The summary is missing if there are no events. */
     if (lists_all || summary.n == 0) {
         objects_print_table(json_object_object_get(o, "events"), columns,
                             ARRAY_SIZE(columns) - FOLDED_COLUMNS_N, "No events found.");

@@ -20,10 +20,8 @@ static int call(const struct cli_http *http, const struct cli_args *a, const cha
         return -EIO;
     if (ret->status == 200 || ret->status == 202)
         return 0;
-    if (ret->status == 405 || str_starts(str_from(cli_response_error(ret)), STR("path not found")))
-        return err_set(err, -ENOTSUP,
-                       "this node does not support the command, because it is an edge or runs an "
-                       "older release; use a current global node");
+    if (ret->status == 405)
+        return err_set(err, -ENOTSUP, "an edge does not support this command; use a global node");
     return err_set(err, -EIO, "%s (status %ld)", cli_response_error(ret), ret->status);
 }
 
@@ -65,7 +63,7 @@ static int run_related(const struct cli_args *a)
 /* ---- attaching ---- */
 
 /* Removes the cause, the incidents that someone has attached to another cause, and those that are
- * not preselected. Returns the number of the last kind. Release 0.7.0 preselects all incidents. */
+ * not preselected. Returns the number of the last kind. */
 static size_t keep_candidates(struct json_object *list, struct str cause, bool keeps_all)
 {
     size_t unselected = 0;
@@ -76,7 +74,7 @@ static size_t keep_candidates(struct json_object *list, struct str cause, bool k
         bool is_candidate = !str_starts(am_text_of(o, "id"), cause) &&
                             (attached_to.n == 0 || str_starts(attached_to, cause));
 
-        if (is_candidate && (keeps_all || am_flag_of(o, "preselected", true)))
+        if (is_candidate && (keeps_all || am_flag_of(o, "preselected", false)))
             continue;
         unselected += is_candidate && am_text_of(o, "not_attachable").n == 0;
         (void)json_object_array_del_idx(list, n, 1);

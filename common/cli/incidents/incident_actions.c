@@ -82,13 +82,6 @@ static int print_result(const char *id, const struct incident_verb *v,
     if (response->status == 409 && strcmp(v->name, "resolve") == 0 &&
         strstr(cli_response_error(response), "force") != NULL)
         return cli_fail("incident %s: %s (--force)", id, cli_response_error(response));
-    /* A global node and an edge of an older release reject the unknown path in different ways. */
-    if (snoozes && (response->status == 405 ||
-                    (response->status == 404 &&
-                     str_starts(str_from(cli_response_error(response)), STR("path not found")))))
-        return cli_fail("incident %s: this node does not support snoozing; upgrade it, or "
-                        "acknowledge the incident instead",
-                        id);
     return cli_fail("incident %s: %s (status %ld)", id, cli_response_error(response),
                     response->status);
 }

@@ -119,7 +119,7 @@ static int print_result(const struct cli_http *http, const struct cli_response *
 {
     if (response->status == 404 || response->status == 405 || response->status == 410)
         return cli_fail("this node cannot create incidents; check that the URL points to a global "
-                        "node, and upgrade that node if necessary");
+                        "node");
     if ((response->status != 200 && response->status != 202) ||
         am_text_of(response->json, "id").n == 0)
         return cli_fail("%s (status %ld)", cli_response_error(response), response->status);

@@ -155,13 +155,10 @@ static int collect(const struct cli_http *http, struct str since, struct json_ob
 static bool collect_others(const struct cli_http *http, struct json_object *first, struct str since,
                            struct json_object *rows)
 {
-    struct json_object *globals = NULL;
-    struct str self = STR_EMPTY;
+    struct str self = am_text_of(first, "node");
     bool all = true;
 
-    if (JSON_GET(first, NULL, INTO("node", &self), INTO_ARRAY("globals", &globals)) < 0)
-        return true; /* Older versions do not list the global nodes. */
-    JSON_EACH (globals, it) {
+    JSON_EACH (am_list_of(first, "globals"), it) {
         struct str name = STR_EMPTY, url = STR_EMPTY;
         struct cli_http other = *http;
         struct err err = {0};

@@ -76,7 +76,7 @@ static void complete_severity(struct json_object *incident)
 void incidents_print(struct json_object *list)
 {
     static const struct object_column columns[] = {
-        {"ID", {"short_id", "id"}, .kind = TABLE_INCIDENT_ID},
+        {"ID", {"id"}, .kind = TABLE_INCIDENT_ID},
         {"STATE", {"suppressed", "state"}},
         {"SEVERITY", {"severity"}},
         {"TEAM", {"team"}},
@@ -163,17 +163,10 @@ static void print_list(const struct cli_args *a, struct json_object *response,
 /* The options of the list command. An option with a `value` is a switch. */
 static const struct {
     const char *option, *parameter, *value;
-    bool needs_counts; /* A node whose response has no counts ignores the parameter. */
 } list_parameters[] = {
-    {"state", "state", NULL, false},
-    {"team", "team", NULL, false},
-    {"site", "site", NULL, false},
-    {"limit", "limit", NULL, false},
-    {"search", "q", NULL, true},
-    {"urgency", "urgency", NULL, true},
-    {"order", "order", NULL, true},
-    {"mine", "mine", "true", true},
-    {"subteams", "subteams", "true", true},
+    {"state", "state", NULL}, {"team", "team", NULL},   {"site", "site", NULL},
+    {"limit", "limit", NULL}, {"search", "q", NULL},    {"urgency", "urgency", NULL},
+    {"order", "order", NULL}, {"mine", "mine", "true"}, {"subteams", "subteams", "true"},
 };
 
 static const char *list_parameter_value(const struct cli_args *a, size_t n)
@@ -185,28 +178,10 @@ static const char *list_parameter_value(const struct cli_args *a, size_t n)
 
 static void warn_of_ignored_options(const struct cli_args *a, struct json_object *response)
 {
-    bool has_counts = json_object_object_get_ex(response, "counts", NULL);
+    bool is_edge = json_object_object_get_ex(response, "standby", NULL);
 
-    for (size_t n = 0; !has_counts && n < ARRAY_SIZE(list_parameters); n++) {
-        if (list_parameters[n].needs_counts && list_parameter_value(a, n) != NULL)
-            cli_warn("this node runs an older release and has ignored --%s",
-                     list_parameters[n].option);
-    }
-    if (has_counts && json_object_object_get_ex(response, "standby", NULL) &&
-        (cli_on(a, "mine") || cli_on(a, "subteams")))
+    if (is_edge && (cli_on(a, "mine") || cli_on(a, "subteams")))
         cli_warn("an edge ignores --mine and --subteams");
-}
-
-static void warn_of_ignored_since(struct json_object *list, struct go_time since)
-{
-    JSON_EACH (list, it) {
-        if (str_eq_c(am_text_of(it.o, "state"), "resolved") &&
-            am_time_of(it.o, "resolved_at").sec < since.sec) {
-            cli_warn(
-                "this node has ignored --since, because it is an edge or runs an older release");
-            return;
-        }
-    }
 }
 
 static int run_list(const struct cli_args *a)
@@ -229,7 +204,6 @@ static int run_list(const struct cli_args *a)
         json_get_array(response.json, "incidents", &list, &err) < 0)
         return cli_fail("%s", err.text);
     warn_of_ignored_options(a, response.json);
-    warn_of_ignored_since(list, since);
     if (http.json)
         objects_print_json(&response);
     else

@@ -12,9 +12,8 @@
 #include <stdio.h>
 #include <time.h>
 
-/* Edges of earlier releases report this version. Their API is compatible, so it does not trigger
- * the version warning. */
-#define EARLIER_API_VERSION "0.34"
+/* The API of this Alertmanager version is compatible too, so it causes no version warning. */
+#define COMPATIBLE_ALERTMANAGER_VERSION "0.34"
 
 const struct cli_option am_options[AM_OPTIONS_N] = {
     {.name = "alertmanager.url",
@@ -214,7 +213,7 @@ void am_check_version(const struct cli_args *a, struct json_object *status)
 
     if (!cli_on(a, "version-check") || version.n == 0 ||
         str_eq(major_minor(version), major_minor(STR(ALERTMANAGER_VERSION))) ||
-        str_eq_c(major_minor(version), EARLIER_API_VERSION) ||
+        str_eq_c(major_minor(version), COMPATIBLE_ALERTMANAGER_VERSION) ||
         str_eq(major_minor(version), major_minor(STR(TOCSIN_VERSION))))
         return;
     cli_warn("tocsinctl uses the API of Alertmanager %s, but the server reports version " STR_FMT,

@@ -77,10 +77,6 @@ static int redeem(const struct cli_http *h, const char *body, struct cli_respons
         return -EIO;
     if (r->status == 403)
         return err_set(err, -EACCES, "login failed: %s", cli_response_error(r));
-    /* A node that runs the previous release does not know the path. */
-    if (r->status == 401 || r->status == 404)
-        return err_set(err, -EIO, "%s does not support approval in a browser; use --device",
-                       h->url);
     if (r->status != 200)
         return err_set(err, -EIO, "%s (status %ld)", cli_response_error(r), r->status);
     return 0;

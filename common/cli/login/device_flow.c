@@ -85,8 +85,8 @@ static int poll_once(struct cli_http *h, const struct saved_session *nodes, stru
             f->interval_ms += SLOW_DOWN_MS;
         if (r->status == 202 || r->status == 429)
             return 0;
-        /* A node that runs the previous release does not know the path. */
-        if (r->status < 500 && r->status != 401 && r->status != 404)
+        /* A node without single sign-on responds with 404, but another node may have it. */
+        if (r->status < 500 && r->status != 404)
             return err_set(err, -EACCES, "login failed: %s", cli_response_error(r));
         (void)err_set(&f->failure, -EIO, "%s (status %ld)", cli_response_error(r), r->status);
     }

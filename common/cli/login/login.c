@@ -26,7 +26,7 @@ static struct cli_http anonymous(const struct cli_http *h)
 /* ---- login ---- */
 
 struct login_methods {
-    bool password, sso, approval;
+    bool password, sso;
 };
 
 static int ask_methods(const struct cli_http *h, struct login_methods *ret, struct err *err)
@@ -38,8 +38,7 @@ static int ask_methods(const struct cli_http *h, struct login_methods *ret, stru
         rc = err_set(err, -EIO, "%s (status %ld)", cli_response_error(&r), r.status);
     else if (rc == 0 &&
              (r.status != 200 || !json_object_is_type(r.json, json_type_object) ||
-              JSON_GET(r.json, NULL, INTO("sso", &ret->sso), INTO("password", &ret->password),
-                       INTO("approval", &ret->approval)) < 0))
+              JSON_GET(r.json, NULL, INTO("sso", &ret->sso), INTO("password", &ret->password)) < 0))
         rc = err_set(err, -ENOTSUP,
                      "%s does not support \"tocsinctl login\" (status %ld); check the URL, or use "
                      "--user and --password-file with each command",
@@ -156,8 +155,7 @@ static int run_login(const struct cli_args *a)
     node = anonymous(&h);
     rc = ask_methods(&node, &methods, &err);
     if (rc == 0 && (methods.sso || device) && cli_get_given(a, "user") == NULL)
-        rc = log_in_with_sso(&node, methods.approval && !device && isatty(STDIN_FILENO), &response,
-                             &err);
+        rc = log_in_with_sso(&node, !device && isatty(STDIN_FILENO), &response, &err);
     else if (rc == 0)
         rc = log_in_with_password(a, &h, &response, &err);
     if (rc == 0)
@@ -301,7 +299,7 @@ static const struct cli_command commands[] = {
         .summary = "Log in to the global tier and save the session",
         .text = "If the node offers single sign-on, prints a URL at which you approve the login\n"
                 "in a browser. Over SSH, paste the code that the browser shows. Without a\n"
-                "terminal, or with an older node, the command uses the device flow.\n\n"
+                "terminal, the command uses the device flow.\n\n"
                 "With --user, or if there is no single sign-on, reads your password from the\n"
                 "terminal or standard input.\n\n"
                 "The session is saved in ~/.local/state/tocsin/sessions. Other commands use it\n"

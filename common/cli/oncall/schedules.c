@@ -42,8 +42,8 @@ static bool has_warning(struct json_object *list)
     return false;
 }
 
-/* Stores the text of the ON CALL column in each entry's "user", and returns the list. A node of an
- * earlier release sends no "users", so its "user" stays as it is. */
+/* Stores the text of the ON CALL column in each entry's "user", and returns the list. An entry
+ * for a receiver has no "users". */
 static struct json_object *format_users(struct json_object *list)
 {
     JSON_EACH (list, it) {
@@ -209,7 +209,7 @@ static void print_shifts(struct json_object *response)
         {"FROM", {"from"}},
         {"UNTIL", {"until"}},
         {"ON CALL", {"user"}, "NO ONE"},
-        {"INSTEAD OF", {"replaced", "planned"}},
+        {"INSTEAD OF", {"replaced"}},
     };
     static const struct object_column overrides[] = {
         {"OVERRIDE", {"id"}},           {"FROM", {"from"}},
@@ -311,7 +311,6 @@ static void add_covered_users(const struct cli_http *http, struct json_object *c
         JSON_EACH (am_list_of(response.json, "shifts"), it) {
             if (!str_eq(am_text_of(it.o, "user"), am_text_of(created, "user")))
                 continue;
-            add_once(b, seen, am_text_of(it.o, "planned").p);
             JSON_EACH (am_list_of(it.o, "replaced"), name)
                 add_once(b, seen, json_object_get_string(name.o));
         }

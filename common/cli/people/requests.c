@@ -23,9 +23,7 @@ int people_change(const struct cli_http *h, const char *method, const char *path
         return err_set(err, -EPERM, "%s", cli_response_error(ret));
     cli_add_json(&missing, am_list_of(ret->json, "missing_nodes"));
     if (missing.n > 0)
-        cli_warn("these global nodes do not apply the change until they reconnect or are "
-                 "upgraded: %s",
-                 missing.p);
+        cli_warn("these global nodes do not apply the change until they reconnect: %s", missing.p);
     return 0;
 }
 

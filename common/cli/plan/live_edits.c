@@ -12,13 +12,8 @@ static int read_edits(const struct cli_http *h, struct edit_list *ret, struct er
     bool is_synchronized = false;
     const struct edit **v;
 
-    if (cli_http_call(h, "GET", "/api/v1/edits", NULL, &response, err) < 0)
-        return err->code;
-    if (response.status == 404) /* An older release has no edits. */
-        return 0;
-    if (response.status != 200)
-        return err_set(err, -EIO, "%s", cli_response_error(&response));
-    if (json_view_parse_object(buf_str(&response.body), h->arena, &o, err) < 0 ||
+    if (cli_http_get(h, "/api/v1/edits", &response, err) < 0 ||
+        json_view_parse_object(buf_str(&response.body), h->arena, &o, err) < 0 ||
         JSON_GET(o, err, INTO("synchronized", &is_synchronized)) < 0)
         return err->code;
     if (!is_synchronized)

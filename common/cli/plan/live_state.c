@@ -73,17 +73,11 @@ int live_compare_absences(const struct cli_http *h, const struct comparison *c, 
 {
     struct cli_response response CLEARED_RESPONSE = {0};
     struct absences all = {0};
+    struct json_object *list;
 
-    if (cli_http_call(h, "GET", "/api/v1/overrides?absences=true", NULL, &response, err) < 0)
+    if (get_list(h, "/api/v1/overrides?absences=true", "absences", &response, &list, err) < 0)
         return err_wrap(err, "cannot read the absences");
-    if (response.status != 200 && response.status != 404 && response.status != 405)
-        return err_set(err, -EIO, "cannot read the absences: %s", cli_response_error(&response));
-    if (response.status != 200 || am_list_of(response.json, "absences") == NULL) {
-        (void)plan_report_add(c->report, PART_NOTES,
-                              "Absences were not checked, because the node runs an older release.");
-        return 0;
-    }
-    JSON_EACH (am_list_of(response.json, "absences"), it) {
+    JSON_EACH (list, it) {
         struct absence *a = ARENA_PUSH(h->arena, &all);
 
         *a = (struct absence){0};

@@ -131,20 +131,15 @@ static void add_firing(struct recording *r, const struct entry *e, const struct 
     alert->site = r->names.v[site];
 }
 
-/* An exported entry has the type "alert" and contains its labels. Nodes of earlier releases ignore
- * the request for an export, and list the labels in the table `alerts` instead. */
 static void add_state_change(struct recording *r, const struct entry *e,
-                             const struct json_view *line, const struct json_view *alerts,
-                             struct arena *scratch)
+                             const struct json_view *line, struct arena *scratch)
 {
     const struct json_view *row = json_view_find(line, STR("row"));
     const struct json_view *labels = json_view_find(row, STR("labels"));
-    bool firing = str_eq_c(e->what, "fires");
+    bool firing = false;
 
     if (json_view_is(row, JSON_OBJECT))
         (void)!JSON_GET(row, NULL, INTO("firing", &firing));
-    else
-        labels = json_view_find(alerts, arena_fmt(scratch, "%016lx", e->fp));
     if (e->site.n == 0 && firing)
         (void)add_event(r, e, EVENT_ALARM, STR_EMPTY);
     else if (firing)
@@ -199,7 +194,6 @@ static void add_incident_entry(struct recording *r, const struct entry *e)
 
 void recording_add(struct recording *r, const struct json_view *response, bool with_alerts)
 {
-    const struct json_view *alerts = json_view_find(response, STR("alerts"));
     const struct json_view *lines = json_view_find(response, STR("lines"));
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
@@ -212,9 +206,9 @@ void recording_add(struct recording *r, const struct json_view *response, bool w
         } else if (str_eq_c(e.what, "dropped")) {
             e.at_ms = e.from_ms;
             add_event(r, &e, EVENT_ENTRIES_DROPPED, STR_EMPTY)->until_wall_ms = e.until_ms;
-        } else if (STR_IS_ONE_OF(e.what, "alert", "fires", "ended", "timed_out")) {
+        } else if (str_eq_c(e.what, "alert")) {
             if (with_alerts)
-                add_state_change(r, &e, line, alerts, scratch);
+                add_state_change(r, &e, line, scratch);
         } else {
             add_incident_entry(r, &e);
             if (with_alerts)

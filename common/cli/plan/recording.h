@@ -69,8 +69,8 @@ struct recording {
 
 void recording_init(struct recording *r);
 void recording_clear(struct recording *r);
-/* Adds the entries of one response from the history API, in either of its formats. Add the
- * responses of a node in the order in which it returns them, which is newest first. Alerts and
- * sites are ignored unless `with_alerts` is set. */
+/* Adds the entries of one export from the history API. Add the responses of a node in the order in
+ * which it returns them, which is newest first. Alerts and sites are ignored unless `with_alerts`
+ * is set. */
 void recording_add(struct recording *r, const struct json_view *response, bool with_alerts);
 void recording_finish(struct recording *r);

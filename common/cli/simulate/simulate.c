@@ -41,8 +41,8 @@ static int read_request(const struct cli_args *args, struct arena *a,
 static int print_response(const struct cli_http *http, const struct cli_response *response)
 {
     if (response->status == 404)
-        return cli_fail("the server does not support simulations; check that it is a global node "
-                        "and upgrade it, or use --global.config");
+        return cli_fail("the server does not support simulations; check that it is a global node, "
+                        "or use --global.config");
     if (response->status != 200)
         return cli_fail("%s", cli_response_error(response));
     if (json_object_object_get(response->json, "timeline") == NULL)

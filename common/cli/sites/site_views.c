@@ -64,8 +64,6 @@ static void add_site(struct json_object *rows, struct json_object *site, struct 
                number_of(incidents, "triggered") - number_of(incidents, "triggered_suppressed"));
     set_number(row, "unreachable", !am_flag_of(site, "reachable", true));
     objects_set_text(row, "local", sharing_text(local));
-    if (alerts == NULL) /* An older node does not count them. */
-        return;
     objects_merge(row, alerts);
     set_number(row, "other", number_of(alerts, "info") + number_of(alerts, "other"));
     set_number(row, "critical",
@@ -174,9 +172,6 @@ static int show_list(const struct cli_args *a, struct buf *path, const char *kin
     }
     if (!is_known)
         return cli_fail("site \"%s\" not found; run \"tocsinctl sites\" to list the sites", wanted);
-    if (strcmp(kind, "alerts") == 0 && str_trim(str_from(cli_get(a, "search"))).n > 0 &&
-        !am_flag_of(list.json, "searched", false))
-        cli_warn("this node runs an older release and has ignored --search");
     if (http.json)
         objects_print_json(&list);
     else

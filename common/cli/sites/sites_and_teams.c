@@ -70,7 +70,7 @@ static void print_sites(struct json_object *response)
         {"SPOOL ID", {"stream"}, .kind = TABLE_INTERNAL},
         {"REACHABLE", {"live"}},
         {compact ? "LAST SEEN" : "LAST SEEN (MS AGO)", {"last_seen_ms_ago"}},
-        {"PAGING DUTY", {"duty_holder", "duty"}, "-"},
+        {"PAGING DUTY", {"duty_holder"}, "-"},
         {"ASSIGNED BY", {"granted_by"}, .kind = TABLE_INTERNAL},
         {"SPOOL POSITION", {"cursor"}, .kind = TABLE_INTERNAL},
         {"GROUP", {"group"}, .kind = has_groups(rows) ? TABLE_TEXT : TABLE_INTERNAL},

@@ -165,7 +165,7 @@ static void print_failure(const struct cli_args *a, const char *error, long stat
 {
     const char *action =
         status == 0     ? "Check the options, or ask another global node with --global.url."
-        : status == 404 ? "Check that --global.url is a global node, and upgrade that node."
+        : status == 404 ? "Check that --global.url is a global node."
                         : "Fix this error, and check again.";
     struct json_object *o = NULL;
     struct json_writer w;

@@ -231,14 +231,9 @@ def test_device_flow_failures(nodes, ctl, tmp_path):
     assert "does not support" in ctl("login", f"--global.url={node.url}", status=1) and not saved(tmp_path)
 
 
-def test_an_older_node_gets_the_device_flow_also_in_a_terminal(nodes, tmp_path):
-    with TerminalLogin(tmp_path, nodes[0].url) as login:
-        assert login.url == nodes[0].url + "/verify"
-
-
 def test_an_approval_is_never_polled_for_and_is_redeemed_at_another_node(nodes, ctl, tmp_path):
     first, second = nodes
-    first.script |= {SESSION: [(200, {"password": True}), DONE, (200, {"sso": True, "approval": True})],
+    first.script |= {SESSION: [(200, {"password": True}), DONE, (200, {"sso": True})],
                      "/api/v1/incidents": [(200, {"globals": [{"url": node.url} for node in nodes]})], SESSION + "/code/token": [(0, {})]}
     second.script[SESSION + "/code/token"] = [DONE]
     ctl("login", f"--global.url={first.url}", "-u", "alice", stdin="x")

@@ -115,4 +115,4 @@ def test_passwords(w):
 
 def test_a_change_names_the_nodes_that_lack_it(w):
     w.kill("g2")
-    assert "are upgraded: g2" in ctl(w, "users", "lock", "erin", "--yes").stderr
+    assert "until they reconnect: g2" in ctl(w, "users", "lock", "erin", "--yes").stderr
