@@ -1,4 +1,4 @@
-"""Reconstructs the keys that a problem had before its rule existed, or in 0.6.0, so that a recovery also resolves those alerts."""
+"""Reconstructs the keys that a problem had before its rule or its device was configured, so that a recovery resolves those alerts too."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 {{/* Most helpers take (dict "root" $ "tier" "edge" "v" .Values.edge), or the equivalent with "global" and .Values.globalNode. */}}
-{{/* "helm upgrade --reuse-values" ignores the new values.yaml, so every value that was added after 0.5.0 can be missing. */}}
+{{/* "helm upgrade --reuse-values" ignores the new values.yaml, so a value can be missing although that file has a default for it. */}}
 
 {{- define "tocsin.fullname" -}}
 {{- $name := .Release.Name }}
