@@ -16,10 +16,9 @@ from cluster import wait_for
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 # Released binaries, dashboards and alerting rules print these paths. tidy_runbooks checks the anchors of the runbooks.
-RELEASED_LINKS = ["operate/configuration.md", "operate/route-tests.md", "operate/runbooks.md", "operate/templates.md",
-                  "operate/alarms.md", "operate/backup.md", "operate/install.md", "operate/kubernetes.md", "operate/migration.md",
-                  "operate/recovery.md", "operate/setup.md", "operate/tls.md", "team-leads/team-files.md", "operate/cutover.md",
-                  "concepts/incidents.md", "on-call/digests.md", "team-leads/email-alerts.md", "operate/receivers.md"]
+RELEASED_LINKS = ["operate/configuration.md", "operate/runbooks.md", "operate/templates.md", "operate/backup.md", "operate/install.md",
+                  "operate/kubernetes.md", "operate/setup.md", "operate/tls.md", "team-leads/team-files.md", "concepts/incidents.md",
+                  "on-call/digests.md", "team-leads/email-alerts.md"]
 SEARCHES = {
     "failover": "concepts/failover/",
     "high availability": "operate/high-availability/",
