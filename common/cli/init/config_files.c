@@ -3,9 +3,17 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/base/text/search.h"
+#include "common/core/template/template.h"
 #include "global/core/config/config.h"
 
+#include <assert.h>
+
 #define GROUP_WAIT_MARGIN_MS (5 * MS_PER_S)
+
+/* ccache notices a change to an embedded file only because this comment mentions __TIME__. */
+static const unsigned char starter_tmpl[] = {
+#embed "starter.tmpl" suffix(, )
+    0};
 
 /* Returns whether YAML reads the text as the same string without quotes. */
 static bool is_plain_name(const char *text)
@@ -57,238 +65,66 @@ static const char *schedule_name(const struct plan *p)
     return strcmp(p->user, "sre") != 0 ? "sre" : "sre-oncall";
 }
 
-static void add_email(struct buf *b, const struct plan *p, const char *to)
-{
-    buf_add_fmt(b,
-                "    email_configs:\n"
-                "      - to: %s\n"
-                "        from: %s\n"
-                "        smarthost: %s\n"
-                "        require_tls: true # Set this to false if the server has no STARTTLS.\n",
-                quoted(p, to), quoted(p, p->address), quoted(p, p->smtp_server));
-    if (p->smtp_user != NULL)
-        buf_add_fmt(b,
-                    "        auth_username: %s\n"
-                    "        auth_password: %s # To keep it out of Git, use auth_password_file.\n",
-                    quoted(p, p->smtp_user), quoted(p, p->smtp_password));
-}
-
-enum receiver_use { FOR_USERS, FOR_STANDBY, FOR_SITE };
-
-/* Alertmanager's file has no ntfy_configs, but ntfy can format Alertmanager's webhook itself. */
-static void add_ntfy(struct buf *b, const struct plan *p, enum receiver_use use)
-{
-    if (use == FOR_SITE)
-        buf_add_fmt(b,
-                    "    webhook_configs:\n"
-                    "      - url: %s\n"
-                    "        max_alerts: 5\n",
-                    quoted(p, arena_fmt(p->arena, "%s?template=alertmanager", p->address).p));
-    else
-        buf_add_fmt(b,
-                    "    ntfy_configs:\n"
-                    "      - url: %s\n"
-                    "        topic: %s\n"
-                    "        # If the server requires a login, set token or token_file.\n",
-                    quoted(p, p->ntfy_server),
-                    quoted(p, use == FOR_USERS ? "{{ .User.ntfy }}" : p->ntfy_topic));
-}
-
-/* Appends the integration that reaches the user's contact method. */
-static void add_integration(struct buf *b, const struct plan *p, enum receiver_use use)
-{
-    switch (p->contact) {
-    case CONTACT_LOG:
-        /* Alertmanager's file has no request_configs, so the site's notifications stay JSON. */
-        buf_add_fmt(b, "    %s_configs:\n      - url: http://127.0.0.1:%u/%s\n",
-                    use == FOR_SITE ? "webhook" : "request", p->log_port,
-                    use == FOR_USERS     ? "{{ .User.name }}"
-                    : use == FOR_STANDBY ? "standby"
-                                         : "site-team");
-        if (use != FOR_SITE)
-            buf_add_str(b, STR("        body: '{{ template \"twilio.default.text\" . }}'\n"
-                               "        send_acknowledged: true\n"));
-        return;
-    case CONTACT_EMAIL:
-        add_email(b, p, use == FOR_USERS ? "{{ .User.email }}" : p->address);
-        break;
-    case CONTACT_SLACK:
-        buf_add_fmt(b,
-                    "    slack_configs:\n"
-                    "      - api_url: %s # To keep it out of Git, use api_url_file.\n",
-                    quoted(p, p->address));
-        break;
-    case CONTACT_NTFY:
-        add_ntfy(b, p, use);
-        break;
-    case CONTACT_WEBHOOK:
-        buf_add_fmt(b, "    webhook_configs:\n      - url: %s\n", quoted(p, p->address));
-        break;
-    }
-    buf_add_str(b, STR("        send_resolved: true\n"));
-}
-
-static void add_profiles(struct buf *b, const struct plan *p)
-{
-    const char *at = p->contact == CONTACT_EMAIL ? strrchr(p->address, '@') : NULL;
-    bool takes_any_phone = p->contact == CONTACT_LOG && p->phone_prefixes_n == 0;
-
-    buf_add_fmt(b,
-                "\n"
-                "# What users can choose in their profiles, and what their colleagues see.\n"
-                "profiles:\n"
-                "  contacts: [email, ntfy, phone]\n"
-                "  visible_contacts: [email, phone]\n"
-                "  email_domains: [%s]\n"
-                "  phone_prefixes: [%s] # For example, [\"+1\", \"+49\"].\n",
-                at != NULL ? quoted(p, at + 1) : "",
-                takes_any_phone ? "\"+\"" : quoted_list(p, p->phone_prefixes, p->phone_prefixes_n));
-}
-
-/* A new person needs a receiver that sends to one of their contacts. */
-static void add_phone_log(struct buf *b, const struct plan *p)
-{
-    buf_add_fmt(b,
-                "  - name: phone-log # Stands in for SMS, and writes to the same log.\n"
-                "    request_configs:\n"
-                "      - url: http://127.0.0.1:%u/{{ .User.name }}/{{ .User.phone }}\n"
-                "        body: '{{ template \"twilio.default.text\" . }}'\n"
-                "        send_acknowledged: true\n",
-                p->log_port);
-}
-
-static void add_default_notify(struct buf *b, const struct plan *p)
-{
-    const char *receiver = p->contact == CONTACT_LOG ? "phone-log" : contact_name(p);
-
-    buf_add_str(
-        b,
-        STR("\n# The notification rules of the people whom an admin adds in the web interface.\n"));
-    if (p->contact == CONTACT_SLACK || p->contact == CONTACT_WEBHOOK)
-        buf_add_str(b, STR("# Before you add someone, change them to a receiver that sends to each "
-                           "user's own\n"
-                           "# contact, such as {{ .User.phone }}.\n"));
-    buf_add_fmt(b,
-                "default_notify:\n"
-                "  - {receiver: %s}\n"
-                "  - {receiver: %s, urgency: low}\n",
-                receiver, receiver);
-}
-
-static void add_people(struct buf *b, const struct plan *p)
-{
-    const char *user = quoted(p, p->user);
-
-    buf_add_fmt(b,
-                "\n"
-                "# The users who are managed in this file. Add all others in the web interface, "
-                "without a rollout.\n"
-                "# A page to a user contains a link that acknowledges in that user's name.\n"
-                "users:\n"
-                "  - name: %s\n",
-                user);
-    if (p->contact == CONTACT_EMAIL)
-        buf_add_fmt(b, "    contacts: {email: %s}\n", quoted(p, p->address));
-    if (p->contact == CONTACT_NTFY)
-        buf_add_fmt(b,
-                    "    contacts: {ntfy: %s} # Anyone who can read this topic can acknowledge.\n",
-                    quoted(p, p->ntfy_topic));
-    if (p->contact == CONTACT_EMAIL || p->contact == CONTACT_SLACK)
-        buf_add_str(b, STR("    # Email and chat are unlikely to wake anyone, so add SMS or calls "
-                           "before you go on call.\n"));
-    if (p->contact == CONTACT_SLACK || p->contact == CONTACT_WEBHOOK)
-        buf_add_str(b, STR("    # This receiver has one URL. If it reaches only you, give each "
-                           "colleague their own receiver.\n"));
-    buf_add_fmt(
-        b,
-        "    notify:\n"
-        "      - {receiver: %s}\n"
-        "      - {receiver: %s, urgency: low} # Keep this rule, so that warnings send no SMS.\n"
-        "\n"
-        "# The users of a layer take turns being on call. To add someone without moving "
-        "the current shift,\n"
-        "# use the editor, or also set a future date, as in joins: {bob: YYYY-MM-DD}.\n"
-        "schedules:\n"
-        "  - name: %s\n"
-        "    time_zone: UTC\n"
-        "    layers:\n"
-        "      - {users: [%s], start: 2026-01-05 09:00, every: 1w}\n"
-        "\n"
-        "# Remind users before their shifts, and send them the open incidents when a shift "
-        "starts.\n"
-        "shift_notices:\n"
-        "  reminder: 1h\n"
-        "  handover: true\n"
-        "  daily: \"10:00\" # Each day, list the answered alerts that are still firing.\n",
-        contact_name(p), contact_name(p), schedule_name(p), user);
-}
-
-static void add_rosters(struct buf *b, const struct plan *p)
-{
-    bool has_contact = p->contact == CONTACT_EMAIL || p->contact == CONTACT_NTFY;
-    struct str contacts[2];
-    size_t n = 0;
-
-    if (has_contact)
-        contacts[n++] = str_from(contact_name(p));
-    if (p->phone_prefixes_n > 0)
-        contacts[n++] = STR("phone");
-    buf_add_fmt(b,
-                "\n"
-                "# Edges store these shifts and contacts, so that a disconnected site can page.\n"
-                "rosters:\n"
-                "  - {sites: [\"*\"], schedules: [%s], users: [%s], contacts: [%s]}\n",
-                schedule_name(p), quoted(p, p->user), quoted_list(p, contacts, n));
-}
-
-static void add_teams(struct buf *b, const struct plan *p)
-{
-    buf_add_fmt(
-        b,
-        "\n"
-        "# Each step pages its recipients and then waits for an acknowledgement.\n"
-        "escalation_policies:\n"
-        "  - name: default\n"
-        "    steps:\n"
-        "      - {notify: [{role: primary}], delay: 10m}\n"
-        "      - {notify: [{team: members}], delay: 10m} # Everyone in the team's members.\n"
-        "    repeat: 2\n"
-        "\n"
-        "# The root team is paged for every alert that no other team owns.\n"
-        "teams:\n"
-        "  - name: root\n"
-        "    members: [%s]\n"
-        "    escalation_policy: default\n"
-        "    roles: {primary: %s} # A role refers to a schedule, user or receiver.\n"
-        "  # - name: storage\n"
-        "  #   owns: ['team=\"storage\"']\n"
-        "  #   roles: {primary: %s}\n",
-        quoted(p, p->user), schedule_name(p), schedule_name(p));
-}
-
-static void add_access(struct buf *b, const struct plan *p)
-{
-    buf_add_fmt(
-        b,
-        "\n"
-        "# Users can edit their profiles and passwords, and admins their teams' people, rotations "
-        "and policies.\n"
-        "editing: {users: true, schedules: true, teams: true, people: true, passwords: true}\n"
-        "\n"
-        "# Every user can view everything, and the members of a team are its responders.\n"
-        "access:\n"
-        "  grants:\n"
-        "    - {role: admin, team: root, users: [%s]}\n"
-        "  # To add an API token for Prometheus or a script, run: tocsinctl token create\n",
-        quoted(p, p->user));
-}
-
 static int group_wait_s(const struct plan *p)
 {
     int64_t interval_ms =
         min_i64(p->evaluation_interval_ms, GROUP_WAIT_MAX_MS - GROUP_WAIT_MARGIN_MS);
 
     return (int)((interval_ms + GROUP_WAIT_MARGIN_MS) / MS_PER_S);
+}
+
+static struct tv text_value(const char *text)
+{
+    return tv_str(str_from(text));
+}
+
+static struct tv quoted_value(const struct plan *p, const char *text)
+{
+    return text_value(text != NULL ? quoted(p, text) : "");
+}
+
+/* Alertmanager's file has no ntfy_configs, but ntfy can format Alertmanager's webhook itself. */
+static const char *team_address(const struct plan *p)
+{
+    return p->contact == CONTACT_NTFY
+               ? arena_fmt(p->arena, "%s?template=alertmanager", p->address).p
+               : p->address;
+}
+
+/* Appends one of the templates in starter.tmpl, which describes the parameters. */
+static void add_starter(struct buf *b, const struct plan *p, const char *name, bool is_hub)
+{
+    const char *at = p->contact == CONTACT_EMAIL ? strrchr(p->address, '@') : NULL;
+    struct str group_wait = arena_fmt(p->arena, "%ds", group_wait_s(p));
+    struct tv_entry v[] = {
+        {STR("user"), quoted_value(p, p->user)},
+        {STR("schedule"), text_value(schedule_name(p))},
+        {STR("receiver"), text_value(contact_name(p))},
+        {STR("address"), quoted_value(p, p->address)},
+        {STR("team_address"), quoted_value(p, team_address(p))},
+        {STR("email_domain"), quoted_value(p, at != NULL ? at + 1 : NULL)},
+        {STR("smtp_server"), quoted_value(p, p->smtp_server)},
+        {STR("smtp_user"), quoted_value(p, p->smtp_user)},
+        {STR("smtp_password"), quoted_value(p, p->smtp_password)},
+        {STR("ntfy_server"), quoted_value(p, p->ntfy_server)},
+        {STR("ntfy_topic"), quoted_value(p, p->ntfy_topic)},
+        {STR("log_port"), tv_str(arena_fmt(p->arena, "%u", p->log_port))},
+        {STR("phone_prefixes"), text_value(quoted_list(p, p->phone_prefixes, p->phone_prefixes_n))},
+        {STR("group_wait"), tv_str(plan_has_several_sites(p) ? group_wait : STR_EMPTY)},
+        {STR("hub"), text_value(is_hub ? "true" : "")},
+    };
+    struct tv parameters = {.type = TVT_KV, .map = {.v = v, .n = tv_map_sort(v, ARRAY_SIZE(v))}};
+    struct str call = arena_fmt(p->arena, "{{ template \"%s\" . }}\n", name), text = STR_EMPTY;
+    struct template_set *set = template_set_new();
+    struct template_env env = {0};
+    struct err err = {0};
+    int rc = template_set_add(set, STR("starter.tmpl"), str_from((const char *)starter_tmpl), &err);
+
+    if (rc == 0)
+        rc = template_execute(set, TEMPLATE_TEXT, call, parameters, &env, p->arena, &text, &err);
+    assert(rc == 0); /* Only a bug in the template can cause a failure. */
+    buf_add_str(b, text);
+    template_set_free(set);
 }
 
 static const char *hub_site_names(const struct plan *p)
@@ -322,31 +158,7 @@ void init_global_yml(struct buf *b, const struct plan *p)
                     "hubs:\n"
                     "  - {site: %s, reports_for: [%s]}\n",
                     quoted(p, p->hub), hub_site_names(p));
-    if (plan_has_several_sites(p))
-        buf_add_fmt(b,
-                    "\n"
-                    "# The first page waits this long for other sites to report the same failure.\n"
-                    "# Use Prometheus's evaluation interval plus 5 seconds, up to 2 minutes.\n"
-                    "group_wait: %ds\n",
-                    group_wait_s(p));
-    buf_add_str(b, STR("\n"
-                       "# Page the root team if 3 teams are paged at one site within 5 minutes.\n"
-                       "outage_alarm: {enabled: true}\n"));
-    buf_add_fmt(b,
-                "\n"
-                "# Receivers deliver the pages. They use the same syntax as in Alertmanager.\n"
-                "receivers:\n"
-                "  - name: %s\n",
-                contact_name(p));
-    add_integration(b, p, FOR_USERS);
-    if (p->contact == CONTACT_LOG)
-        add_phone_log(b, p);
-    add_default_notify(b, p);
-    add_people(b, p);
-    add_rosters(b, p);
-    add_profiles(b, p);
-    add_teams(b, p);
-    add_access(b, p);
+    add_starter(b, p, "global", false);
 }
 
 void init_web_yml(struct buf *b, const struct plan *p, const struct plan_node *global,
@@ -376,29 +188,7 @@ void init_web_yml(struct buf *b, const struct plan *p, const struct plan_node *g
 
 void init_alertmanager_yml(struct buf *b, const struct plan *p)
 {
-    buf_add_str(
-        b, STR("# Notifications that this site sends by itself. This is an ordinary Alertmanager "
-               "configuration,\n"
-               "# so you can replace it with your own.\n"
-               "route:\n"
-               "  receiver: site-team\n"
-               "  group_by: [alertname, service]\n"
-               "  routes:\n"
-               "    # Watchdog always fires. It is only a heartbeat for the monitor in "
-               "federation.yml.\n"
-               "    - matchers: ['alertname=\"Watchdog\"', 'severity!=\"critical\"']\n"
-               "      receiver: discard\n"
-               "    # The global tier pages for critical alerts, so this route avoids a second "
-               "notification.\n"
-               "    # The edge's alarms about itself are not forwarded, so they go to site-team.\n"
-               "    - matchers: ['severity=\"critical\"', 'alertname!~\"Tocsin.*\"']\n"
-               "      receiver: paged-by-global-tier\n"
-               "\n"
-               "receivers:\n"
-               "  - name: discard\n"
-               "  - name: paged-by-global-tier\n"
-               "  - name: site-team\n"));
-    add_integration(b, p, FOR_SITE);
+    add_starter(b, p, "alertmanager", false);
 }
 
 void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_node *edge)
@@ -436,42 +226,9 @@ void init_federation_yml(struct buf *b, const struct plan *p, const struct plan_
                     "# If this hub has no Prometheus server of its own, remove its name.\n"
                     "reports_for: {label: %s, sites: [%s]}\n",
                     quoted(p, p->reports_for.label.p), hub_site_names(p));
-    buf_add_fmt(
-        b,
-        "\n"
-        "# Only alerts that match are sent to the global tier and become incidents.\n"
-        "forward:\n"
-        "  matchers: ['severity=\"critical\"']\n"
-        "\n"
-        "# Pages if Prometheus stops sending its Watchdog alert. If the site has several servers,\n"
-        "# add one monitor for each, and match its external labels.\n"
-        "heartbeats:\n"
-        "  - {name: watchdog, matchers: ['alertname=\"Watchdog\"'], every: 10m, wait_for_first: "
-        "true%s}\n"
-        "\n"
-        "# Shows this site's other alerts and its silences at the global tier, without paging.\n"
-        "share: {enabled: true}\n"
-        "\n"
-        "peers:\n"
-        "  expected: %zu # The number of edges at this site.\n"
-        "\n"
-        "# If no global node is reachable, the edge pages through these steps instead.\n"
-        "# Prefer a receiver that works while the site is disconnected.\n"
-        "standby:\n"
-        "  steps:\n"
-        "    - {notify: [{receiver: standby-oncall, schedule: %s}], delay: 10m}\n"
-        "    # Add each new colleague to this backup step, and to the roster's users in "
-        "global.yml.\n"
-        "    - {notify: [{receiver: standby-oncall, roster_user: %s}], delay: 10m}\n"
-        "    # One recipient must have a fixed address, which works without a roster.\n"
-        "    - {notify: [{receiver: standby-pager, user: %s}], delay: 10m}\n"
-        "receivers:\n"
-        "  - name: standby-oncall\n",
-        is_hub ? ", per_site: true" : "", plan_site_size(p, edge->site), schedule_name(p),
-        quoted(p, p->user), quoted(p, p->user));
-    add_integration(b, p, FOR_USERS);
-    buf_add_str(b, STR("  - name: standby-pager\n"));
-    add_integration(b, p, FOR_STANDBY);
+    buf_add_fmt(b, "\npeers:\n  expected: %zu # The number of edges at this site.\n",
+                plan_site_size(p, edge->site));
+    add_starter(b, p, "federation", is_hub);
 }
 
 void init_prometheus_yml(struct buf *b, const struct plan *p, const char *site,
