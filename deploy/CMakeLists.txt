@@ -19,8 +19,9 @@ install(FILES completions/tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-co
 install(FILES completions/_tocsinctl DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
 install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/tocsin PATTERN config-repository EXCLUDE)
 install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DATADIR}/tocsin PATTERN ".*" EXCLUDE PATTERN __pycache__ EXCLUDE
-    PATTERN tocsin-takeover EXCLUDE)
-# In the source tree, this file of the role is a symbolic link.
+    PATTERN tocsin-takeover EXCLUDE PATTERN starter.tmpl EXCLUDE)
+# In the source tree, these files of the role are symbolic links.
+install(FILES ${CMAKE_SOURCE_DIR}/common/cli/init/starter.tmpl DESTINATION ${CMAKE_INSTALL_DATADIR}/tocsin/ansible/roles/tocsin/files)
 install(PROGRAMS tocsin-takeover DESTINATION ${CMAKE_INSTALL_DATADIR}/tocsin/ansible/roles/tocsin/files)
 
 # The units contain absolute paths to the binaries. They are rewritten at install time, because --prefix can change the paths.

@@ -56,7 +56,26 @@
   changed_when: false
   no_log: true
 
+# The command expects the data of a notification, so the parameters are passed as labels.
+- name: Render the settings that the role shares with tocsinctl init
+  ansible.builtin.command:
+    argv:
+      - "{{ tocsin_ctl }}"
+      - template
+      - render
+      - --template.glob=starter.tmpl
+      - --template.data=/dev/stdin
+      - '--template.text={{ "{{" }} template "{{ item }}" .CommonLabels {{ "}}" }}'
+    chdir: "{{ role_path }}/files"
+    stdin: "{{ {'commonLabels': tocsin_starter_parameters} | to_json }}"
+  loop: [global, users, federation, alertmanager]
+  register: tocsin_starter_output
+  changed_when: false
+  no_log: true
+
 - name: Write the configuration files
+  vars:
+    tocsin_starter_text: "{{ tocsin_starter_output.results | items2dict(key_name='item', value_name='stdout') }}"
   ansible.builtin.template:
     src: "{{ item | basename }}.j2"
     dest: "{{ tocsin_root }}/.rollout/starter/{{ item }}"

@@ -23,6 +23,23 @@ tocsin_nodes: |-
   {{ nodes }}
 # YAML reads an unquoted +49 as a number, which loses the plus sign.
 tocsin_starter_prefixes: "{{ [tocsin_phone_prefixes] | flatten | map('regex_replace', '^[+]?', '+') | list }}"
+# files/starter.tmpl describes these parameters.
+tocsin_starter_parameters:
+  ansible: "true"
+  user: "{{ tocsin_starter.user | to_json }}"
+  schedule: sre-oncall
+  password_hash: "{{ tocsin_password_hash.stdout | to_json }}"
+  receiver: "{{ 'webhook' if tocsin_starter.webhook is defined else 'email' }}"
+  address: "{{ tocsin_starter['webhook' if tocsin_starter.webhook is defined else 'email'] | to_json }}"
+  team_address: "{{ tocsin_starter['webhook' if tocsin_starter.webhook is defined else 'team_email'] | to_json }}"
+  email_domain: "{{ '' if tocsin_starter.webhook is defined else tocsin_starter.email.split('@')[-1] | to_json }}"
+  smtp_server: "{{ tocsin_starter.smtp | default('') | to_json }}"
+  phone_prefixes: "{{ tocsin_starter_prefixes | map('to_json') | join(', ') | string }}"
+  group_wait: |-
+    {% set edges = tocsin_nodes | rejectattr('is_global') | list %}
+    {% set has_several_sites = edges | map(attribute='site') | unique | length > 1 or edges | selectattr('reports_for') | list %}
+    {% set minutes, seconds = tocsin_evaluation_interval | regex_findall('^(?:([0-9]+)m)?(?:([0-9]+)s)?') | first | map('int') %}
+    {{ [60 * minutes + seconds + 5, 120] | min ~ 's' if has_several_sites else '' }}
 tocsin_decrypted: |-
   {% set files = {} %}
   {% for name in tocsin_encrypted.stdout_lines %}
