@@ -173,3 +173,7 @@ def test_each_team_has_a_code_owner(repository):
 def test_the_workflow_runs_the_ci_script(repository):
     workflow = yaml.safe_load((repository / ".github/workflows/tocsin.yml").read_text())
     assert any(step.get("run", "").startswith("ci/check ") for step in workflow["jobs"]["check"]["steps"])
+
+
+def test_the_kubernetes_examples_are_up_to_date():
+    subprocess.run([ROOT / "deploy/kubernetes/make-examples", TOCSINCTL, "--check"], check=True)

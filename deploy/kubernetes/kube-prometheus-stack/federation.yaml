@@ -32,7 +32,8 @@ extraManifests:
           globals:
             - {name: tocsin-global-0, url: "https://tocsin-global-0.monitoring.svc:9195"}
             - {name: tocsin-global-1, url: "https://tocsin-global-1.monitoring.svc:9195"}
-        share: {enabled: true} # Shows the warnings and silences at the global tier.
+        # Shows the warnings and silences at the global tier.
+        share: {enabled: true}
         heartbeats:
           - {name: watchdog, matchers: ['alertname="Watchdog"'], every: 10m, wait_for_first: true}
         receivers:
@@ -41,8 +42,8 @@ extraManifests:
           - {name: standby-pager, webhook_configs: [{url: "https://pager.fra1.example.org/sre"}]} # Differs in each cluster.
         standby:
           steps:
-            - {notify: [{schedule: sre, receiver: sms}], delay: 10m}
-            - {notify: [{roster_user: alice, receiver: sms}], delay: 10m}
+            - {notify: [{receiver: sms, schedule: sre}], delay: 10m}
+            - {notify: [{receiver: sms, roster_user: alice}], delay: 10m}
             - {notify: [{receiver: standby-pager}], delay: 10m}
   - apiVersion: cert-manager.io/v1
     kind: Certificate

@@ -31,10 +31,18 @@ globalNode:
         repeat: 2
     shift_notices: {reminder: 1h, handover: true, daily: "10:00"}
     editing: {users: true, schedules: true, teams: true, people: true, passwords: true}
-    default_notify: [{receiver: sre-pager}, {receiver: sre-pager, urgency: low}] # For people who are added in the web interface.
-    profiles: {contacts: [email, phone], visible_contacts: [email, phone], email_domains: [], phone_prefixes: ["+49"]}
+    # For people who are added in the web interface.
+    default_notify:
+      - {receiver: sre-pager}
+      - {receiver: sre-pager, urgency: low}
+    profiles:
+      contacts: [email, phone]
+      visible_contacts: [email, phone]
+      email_domains: []
+      phone_prefixes: ["+49"]
     outage_alarm: {enabled: true}
-    rosters: [{sites: ["*"], schedules: [sre], users: [alice], contacts: [phone]}]
+    rosters:
+      - {sites: ["*"], schedules: [sre], users: [alice], contacts: [phone]}
     access:
       accounts: [grafana, reloader] # The logins at the edges that do not belong to people.
       grants: [{role: admin, team: root, users: [alice]}]
