@@ -52,7 +52,8 @@ def main():
         for name in ["libbase.a", "libcore.a", "libedge_core.a", "libglobal_core.a"]:
             archive(build, name, "int %s;" % name.replace(".", "_"))
         write(os.path.join(build, "compile_commands.json"), "[]")
-        for name in ["time", "getenv", "rand", "socket", "setlocale", "localtime", "pthread_create", "fopen"]:
+        for name in ["time", "getenv", "rand", "socket", "setlocale", "localtime", "pthread_create", "fopen",
+                     "gzopen", "u16_strconv_from_locale", "curl_url"]:
             archive(build, "libcore.a", f"long {name}(void); long f(void) {{ return {name}(); }}")
             expect(f"the core calls {name}", "purity", tree, build, f"calls {name}")
         archive(build, "libcore.a", "long base_now(void); long f(void) { return base_now(); }")

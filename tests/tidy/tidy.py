@@ -24,6 +24,7 @@ memchr memcmp memcpy memmove memset memmem memrchr mempcpy
 strchr strrchr strcmp strncmp strlen strnlen strstr strspn strcspn strcasecmp strncasecmp
 snprintf vsnprintf __snprintf_chk __vsnprintf_chk __memcpy_chk __memmove_chk __memset_chk
 qsort bsearch
+crc32_z u16_mbtouc_aux
 __udivti3 __umodti3 __modti3 __stack_chk_fail _GLOBAL_OFFSET_TABLE_ __tls_get_addr __cpu_model __cpu_indicator_init
 """.split()
 ALLOWED_PATTERNS = [
