@@ -27,6 +27,7 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+pkg_check_modules(XXHASH REQUIRED libxxhash) # Only its header is used.
 find_library(UNISTRING unistring REQUIRED) # libunistring has no pkg-config file.
 find_library(WSLAY wslay REQUIRED) # Debian's wslay has none either.
 # The pkg-config file of cjose also links Jansson, which has functions with the same names as json-c.

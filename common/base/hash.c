@@ -10,6 +10,10 @@
 #include <openssl/hmac.h>
 #include <stdatomic.h>
 
+/* Every hash table lookup calls XXH64, so it is compiled into this file. */
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 static inline uint64_t fnv_step(uint64_t state, char byte)
 {
     return (state ^ (uint8_t)byte) * UINT64_C(0x100000001b3);
@@ -48,81 +52,9 @@ void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4])
     ret[3] = fnv1a_64(d, v[3].p + n, v[3].n - n);
 }
 
-/* xxHash64. The names follow the specification (xxhash.com, doc/xxhash_spec.md). */
-#define P1 UINT64_C(0x9e3779b185ebca87)
-#define P2 UINT64_C(0xc2b2ae3d27d4eb4f)
-#define P3 UINT64_C(0x165667b19e3779f9)
-#define P4 UINT64_C(0x85ebca77c2b2ae63)
-#define P5 UINT64_C(0x27d4eb2f165667c5)
-
-static uint64_t rotl(uint64_t x, int k)
-{
-    return x << k | x >> (64 - k);
-}
-
-static uint64_t load64(const uint8_t *p)
-{
-    uint64_t v;
-
-    memcpy(&v, p, sizeof(v));
-#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-    v = __builtin_bswap64(v);
-#endif
-    return v;
-}
-
-static uint32_t load32(const uint8_t *p)
-{
-    uint32_t v;
-
-    memcpy(&v, p, sizeof(v));
-#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
-    v = __builtin_bswap32(v);
-#endif
-    return v;
-}
-
-static uint64_t xxh_round(uint64_t acc, uint64_t lane)
-{
-    return rotl(acc + lane * P2, 31) * P1;
-}
-
-static uint64_t xxh_merge(uint64_t h, uint64_t acc)
-{
-    return (h ^ xxh_round(0, acc)) * P1 + P4;
-}
-
 uint64_t xxh64(const void *p, size_t n, uint64_t seed)
 {
-    const uint8_t *at = p;
-    size_t left = n;
-    uint64_t h;
-
-    if (n >= 32) {
-        uint64_t v[4] = {seed + P1 + P2, seed + P2, seed, seed - P1};
-
-        for (; left >= 32; at += 32, left -= 32)
-            for (size_t i = 0; i < 4; i++)
-                v[i] = xxh_round(v[i], load64(at + 8 * i));
-        h = rotl(v[0], 1) + rotl(v[1], 7) + rotl(v[2], 12) + rotl(v[3], 18);
-        for (size_t i = 0; i < 4; i++)
-            h = xxh_merge(h, v[i]);
-    } else {
-        h = seed + P5;
-    }
-    h += n;
-    for (; left >= 8; at += 8, left -= 8)
-        h = rotl(h ^ xxh_round(0, load64(at)), 27) * P1 + P4;
-    if (left >= 4) {
-        h = rotl(h ^ load32(at) * P1, 23) * P2 + P3;
-        at += 4;
-        left -= 4;
-    }
-    for (; left > 0; at++, left--)
-        h = rotl(h ^ *at * P5, 11) * P1;
-    h = (h ^ h >> 33) * P2;
-    h = (h ^ h >> 29) * P3;
-    return h ^ h >> 32;
+    return XXH64(p, n, seed);
 }
 
 /* Processes one nibble at a time to keep the table small. This fallback is only used if the CPU has
@@ -149,8 +81,12 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t crc, con
 {
     uint64_t state = crc;
 
-    for (; n >= 8; p += 8, n -= 8)
-        state = __builtin_ia32_crc32di(state, load64(p));
+    for (; n >= 8; p += 8, n -= 8) {
+        uint64_t word;
+
+        memcpy(&word, p, sizeof(word));
+        state = __builtin_ia32_crc32di(state, word);
+    }
     crc = (uint32_t)state;
     for (; n > 0; p++, n--)
         crc = __builtin_ia32_crc32qi(crc, *p);
@@ -193,7 +129,8 @@ uint32_t crc32_ieee(uint32_t crc, const void *p, size_t n)
 /* Applies the MurmurHash3 finalizer to an asymmetric sum, so that (a, b) and (b, a) differ. */
 uint64_t hash_mix(uint64_t a, uint64_t b)
 {
-    uint64_t h = rotl(a, 29) * P1 + b * P2 + P3;
+    uint64_t h = (a << 29 | a >> 35) * UINT64_C(0x9e3779b185ebca87) +
+                 b * UINT64_C(0xc2b2ae3d27d4eb4f) + UINT64_C(0x165667b19e3779f9);
 
     h = (h ^ h >> 33) * UINT64_C(0xff51afd7ed558ccd);
     h = (h ^ h >> 33) * UINT64_C(0xc4ceb9fe1a85ec53);

@@ -16,10 +16,12 @@ SYSTEM_LIBRARIES = {"libc.so.6", "libm.so.6", "libresolv.so.2", "ld-linux-x86-64
 NEWEST_VERSIONS = {"GLIBC": (2, 34), "GCC": (11, 0)}
 # The shared versions of these libraries need glibc 2.36, either directly or through another library.
 STATIC_LIBRARIES = ["libcrypt", "libevent", "libevent_openssl", "libevent_pthreads", "libre2"]
+HEADER_LIBRARIES = ["uthash.h", "xxhash.h"]
 # The source packages whose libraries may be distributed without source code. A library that is not listed is treated as copyleft.
 SOURCE_NOT_REQUIRED = {
     "brotli", "cjose", "curl", "cyrus-sasl2", "gcc", "gcc-12", "jansson", "json-c", "krb5", "libevent", "libffi", "libssh2", "libyaml",
-    "libzstd", "lz4", "nghttp2", "openldap", "openssl", "p11-kit", "postgresql-15", "re2", "sqlite3", "uthash", "wslay", "zlib",
+    "libzstd", "lz4", "nghttp2", "openldap", "openssl", "p11-kit", "postgresql-15", "re2", "sqlite3", "uthash", "wslay", "xxhash",
+    "zlib",
 }
 
 
@@ -95,7 +97,7 @@ def bundle_libraries(root: Sysroot, stage: Path) -> dict[str, Package]:
 
 def embedded_libraries(root: Sysroot) -> dict[str, Package]:
     """Returns the package of each library that is compiled or linked into the programs."""
-    paths = [root.path / "usr/include/uthash.h", *(root.library(f"{name}.a") for name in STATIC_LIBRARIES)]
+    paths = [root.path / "usr/include" / name for name in HEADER_LIBRARIES] + [root.library(f"{name}.a") for name in STATIC_LIBRARIES]
     libraries = {path.name: root.owners[path] for path in paths}
     _, cxx = compilers(root)
     for name in ("libstdc++.a", "libgcc.a"):  # GCC links its own runtime libraries, and clang links those in the sysroot.

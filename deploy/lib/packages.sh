@@ -4,7 +4,7 @@
 # shellcheck disable=SC2034 # The scripts that source this file use it.
 BUILD_PACKAGES="binutils libc6-dev ninja-build pkg-config libevent-dev libjson-c-dev libyaml-dev libcurl4-openssl-dev
     libssl-dev libre2-dev libunistring-dev libsqlite3-dev liblz4-dev libpq-dev libcjose-dev uthash-dev libcrypt-dev zlib1g-dev
-    libwslay-dev"
+    libwslay-dev libxxhash-dev"
 PACKAGE_PACKAGES="debhelper dpkg-dev git"
 
 # missing_packages NAME…: Prints the packages that are not installed.

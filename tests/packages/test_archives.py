@@ -116,7 +116,7 @@ def test_each_library_has_a_version_a_license_and_its_source(archives, unpacked,
     assert run("sha256sum", "--check", "sha256sums.txt", cwd=archives).count(": OK") == 3
     top = unpacked / "opt" / architecture
     rows = [line.split() for line in (top / "LIBRARIES").read_text().splitlines()[1:]]
-    assert {row[0] for row in rows} >= {*os.listdir(top / "lib/tocsin"), "libre2.a", "libcrypt.a", "libevent.a", "uthash.h"}
+    assert {row[0] for row in rows} >= {*os.listdir(top / "lib/tocsin"), "libre2.a", "libcrypt.a", "libevent.a", "uthash.h", "xxhash.h"}
     with tarfile.open(*archives.glob("*.sources.tar")) as tar:
         sources = set(map(os.path.basename, tar.getnames()))
     for _, package, _, source in rows:
