@@ -108,24 +108,6 @@ uint32_t crc32c_portable(uint32_t crc, const void *p, size_t n)
     return ~crc32c_table(~crc, p, n);
 }
 
-uint32_t crc32_ieee(uint32_t crc, const void *p, size_t n)
-{
-    static const uint32_t table[16] = {
-        0x00000000, 0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4,
-        0x4db26158, 0x5005713c, 0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c,
-        0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c,
-    };
-    const uint8_t *at = p;
-
-    crc = ~crc;
-    for (size_t i = 0; i < n; i++) {
-        crc ^= at[i];
-        crc = crc >> 4 ^ table[crc & 15];
-        crc = crc >> 4 ^ table[crc & 15];
-    }
-    return ~crc;
-}
-
 /* Applies the MurmurHash3 finalizer to an asymmetric sum, so that (a, b) and (b, a) differ. */
 uint64_t hash_mix(uint64_t a, uint64_t b)
 {

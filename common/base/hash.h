@@ -19,9 +19,6 @@ uint64_t xxh64(const void *p, size_t n, uint64_t seed);
 uint32_t crc32c(uint32_t crc, const void *p, size_t n);
 uint32_t crc32c_portable(uint32_t crc, const void *p,
                          size_t n); /* Computes CRC-32C without the CPU's CRC instruction. */
-/* Computes the CRC-32 of zlib and Ethernet (IEEE 802.3, reflected), which gossip uses. Pass 0 as
- * `crc` at first, and the previous result to continue. */
-uint32_t crc32_ieee(uint32_t crc, const void *p, size_t n);
 /* Combines two hashes for use in hash tables. The result depends on the order of the arguments. */
 uint64_t hash_mix(uint64_t a, uint64_t b);
 

@@ -1,12 +1,12 @@
 #include "common/core/gossip/wire/packet.h"
 
 #include "common/base/big_endian.h"
-#include "common/base/hash.h"
 #include "common/core/gossip/wire/conn_message.h"
 #include "common/core/gossip/wire/lzw.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <zlib.h>
 
 static uint8_t type_of(struct str s)
 {
@@ -41,7 +41,7 @@ static int strip_crc(struct str *rest, struct packet *ret, const char **why)
 {
     if (type_of(*rest) != WIRE_CRC || rest->n < 5)
         return 0;
-    if (crc32_ieee(0, rest->p + 5, rest->n - 5) != get_be(rest->p + 1, 4))
+    if (crc32_z(0, (const Bytef *)rest->p + 5, rest->n - 5) != get_be(rest->p + 1, 4))
         return reject(why, "checksum mismatch");
     *rest = str_sub(*rest, 5, rest->n);
     ret->checked = true;
@@ -146,6 +146,9 @@ void packet_add(struct buf *b, struct str label, bool with_crc, const struct str
     }
     for (size_t i = 0; i < n; i++)
         buf_add_str(b, messages[i]);
-    if (with_crc && !b->overflow)
-        put_be(b->p + crc_at + 1, crc32_ieee(0, b->p + crc_at + 5, b->n - crc_at - 5), 4);
+    if (with_crc && !b->overflow) {
+        uLong crc = crc32_z(0, (const Bytef *)b->p + crc_at + 5, b->n - crc_at - 5);
+
+        put_be(b->p + crc_at + 1, crc, 4);
+    }
 }

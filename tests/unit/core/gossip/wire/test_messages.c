@@ -444,6 +444,17 @@ static void test_label_crc_and_compound_envelopes_round_trip(void **state)
     }
 }
 
+static void test_checksum_is_the_ieee_crc32_in_big_endian(void **state UNUSED)
+{
+    static const struct str message = BYTES("123456789");
+    static const struct str want = BYTES("\x0c\xcb\xf4\x39\x26"
+                                         "123456789");
+    struct buf b CLEARED = BUF_EMPTY;
+
+    packet_add(&b, STR_EMPTY, true, &message, 1);
+    assert_bytes_eq(buf_str(&b), want);
+}
+
 static struct str compressed(struct str plain)
 {
     struct wire_message m = {.type = WIRE_COMPRESS};
@@ -667,6 +678,7 @@ int main(void)
         TEST(test_reader_accepts_noncanonical_messages),
         TEST(test_fields_of_the_wrong_type_or_size_are_rejected),
         TEST(test_label_crc_and_compound_envelopes_round_trip),
+        TEST(test_checksum_is_the_ieee_crc32_in_big_endian),
         TEST(test_wrongly_nested_envelopes_are_rejected),
         TEST(test_truncated_compound_yields_its_complete_parts),
         TEST(test_exchange_is_parsed_from_chunks_of_any_size),
