@@ -110,9 +110,9 @@ endfunction()
 
 # The libraries form layers, and each links only against lower layers: base <- core <- io <- daemon <- executables.
 tocsin_library(base common/base)
-target_link_libraries(base PUBLIC PkgConfig::JSONC PkgConfig::YAML PkgConfig::RE2 OpenSSL::Crypto)
+target_link_libraries(base PUBLIC PkgConfig::JSONC PkgConfig::YAML PkgConfig::RE2 OpenSSL::Crypto ${UNISTRING})
 tocsin_library(core common/core)
-target_link_libraries(core PUBLIC base ${UNISTRING} ZLIB::ZLIB)
+target_link_libraries(core PUBLIC base ZLIB::ZLIB)
 # Every file is served as /web/NAME, whichever directory it is in. Its URL then stays the same across releases, which matters behind a
 # load balancer during an upgrade.
 file(GLOB_RECURSE web CONFIGURE_DEPENDS common/web/*)

@@ -1,34 +1,28 @@
 #include "common/base/text/text_encoding.h"
 
+#include "common/base/big_endian.h"
+#include "common/base/little_endian.h"
 #include "common/base/utf8.h"
 
 #include <errno.h>
-
-static uint32_t unit_at(struct str s, size_t i, bool big_endian)
-{
-    uint32_t first = (uint8_t)s.p[i], second = (uint8_t)s.p[i + 1];
-
-    return big_endian ? first << 8 | second : second << 8 | first;
-}
+#include <unistr.h>
 
 /* Converts UTF-16 to UTF-8. Lone surrogates become U+FFFD. */
 static struct str from_utf16(struct str s, bool big_endian, struct arena *a)
 {
+    size_t n = s.n / 2;
+    uint16_t *units = xcalloc(n, sizeof(*units));
     struct buf b = BUF_EMPTY;
 
-    for (size_t i = 0; i + 1 < s.n; i += 2) {
-        uint32_t rune = unit_at(s, i, big_endian);
+    for (size_t i = 0; i < n; i++)
+        units[i] = (uint16_t)(big_endian ? get_be(s.p + 2 * i, 2) : get_le(s.p + 2 * i, 2));
+    for (size_t i = 0; i < n;) {
+        ucs4_t rune;
 
-        if (rune >= 0xd800 && rune < 0xdc00 && i + 3 < s.n) {
-            uint32_t low = unit_at(s, i + 2, big_endian);
-
-            if (low >= 0xdc00 && low < 0xe000) {
-                rune = 0x10000 + ((rune - 0xd800) << 10) + (low - 0xdc00);
-                i += 2;
-            }
-        }
-        utf8_encode(&b, rune >= 0xd800 && rune < 0xe000 ? 0xfffd : rune);
+        i += (size_t)u16_mbtouc(&rune, units + i, n - i);
+        utf8_encode(&b, rune);
     }
+    free(units);
     return buf_take(&b, a);
 }
 

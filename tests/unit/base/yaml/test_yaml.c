@@ -184,6 +184,7 @@ static void windows_encodings_are_supported(void **state UNUSED)
         {STR_INIT("\xFF\xFE"
                   "a\0:\0 \0\x3D\xD8"),
          "{a:\xEF\xBF\xBD}"}, /* Unpaired surrogate. */
+        {STR_INIT("\xFE\xFF\0a\0:\0 \xD8\x3D\0x\xDE\x42\0y"), "{a:\xEF\xBF\xBDx\xEF\xBF\xBDy}"},
         {STR_INIT("a\0:\0 \0b\0"), "1: the file is not valid UTF-8 (it appears to be UTF-16 "
                                    "without a byte order mark); save it as UTF-8\n"},
     };
