@@ -1,6 +1,7 @@
 #include "common/base/ascii_and_encodings.h"
 
 #include <errno.h>
+#include <openssl/evp.h>
 
 struct str ascii_lower_copy(struct str s, struct arena *a)
 {
@@ -128,59 +129,67 @@ int base62_read(struct str text, struct arena *a, struct str *ret, struct err *e
 
 /* ---- Base64 ---- */
 
+/* The amount that is passed to OpenSSL in one call. Only the last chunk can have padding. */
+#define CHUNK_BYTES 96
+#define CHUNK_CHARACTERS 128
+
+/* Translates a character between the standard alphabet, which OpenSSL uses, and the URL alphabet.
+ * It works in both directions. */
+static char swap_alphabet(char c)
+{
+    return (char)(c == '+' ? '-' : c == '-' ? '+' : c == '/' ? '_' : c == '_' ? '/' : c);
+}
+
 void base64_add(struct buf *b, struct str bytes, bool for_url)
 {
-    static const char letters[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/-_";
+    char text[CHUNK_CHARACTERS + 1];
 
-    for (size_t i = 0; i < bytes.n; i += 3) {
-        char quad[4];
-        uint32_t v = 0;
+    for (size_t i = 0; i < bytes.n; i += CHUNK_BYTES) {
+        struct str chunk = str_sub(bytes, i, i + CHUNK_BYTES);
+        int n = EVP_EncodeBlock((uint8_t *)text, (const uint8_t *)chunk.p, (int)chunk.n);
 
-        for (size_t j = 0; j < 3; j++)
-            v = v << 8 | (i + j < bytes.n ? (uint8_t)bytes.p[i + j] : 0);
-        for (size_t j = 0; j < 4; j++) {
-            uint32_t digit = v >> (18 - 6 * j) & 63;
-
-            quad[j] =
-                (char)(i + j > bytes.n ? '=' : letters[digit + (for_url && digit > 61 ? 2 : 0)]);
-        }
-        buf_add(b, quad, sizeof(quad));
+        for (int k = 0; for_url && k < n; k++)
+            text[k] = swap_alphabet(text[k]);
+        buf_add(b, text, (size_t)n);
     }
 }
 
-static int base64_digit(char c, bool for_url)
+static void decode_chunk(struct buf *b, const uint8_t *chunk, size_t n, size_t pads)
 {
-    if (ascii_is_letter(c))
-        return c >= 'a' ? c - 'a' + 26 : c - 'A';
-    if (ascii_is_digit(c))
-        return c - '0' + 52;
-    return c == (for_url ? '-' : '+') ? 62 : c == (for_url ? '_' : '/') ? 63 : -1;
+    uint8_t bytes[CHUNK_BYTES];
+
+    (void)EVP_DecodeBlock(bytes, chunk, (int)n);
+    buf_add(b, bytes, n / 4 * 3 - pads);
 }
 
+/* The loop validates the text, because OpenSSL accepts misplaced padding and reports no offset. */
 bool base64_read(struct buf *b, struct str text, bool for_url, size_t *ret_error_at)
 {
-    size_t digits = 0, pads = 0, i;
-    uint32_t bits = 0;
+    uint8_t chunk[CHUNK_CHARACTERS];
+    size_t n = 0, pads = 0, i;
 
     for (i = 0; i < text.n; i++) {
-        int v = base64_digit(text.p[i], for_url);
+        char c = (char)(for_url ? swap_alphabet(text.p[i]) : text.p[i]);
 
-        if (text.p[i] == '\n' || text.p[i] == '\r')
+        if (c == '\n' || c == '\r')
             continue;
-        if (text.p[i] == '=' && digits % 4 >= 2 && digits % 4 + pads < 4) {
+        if (c == '=' && n % 4 >= 2)
             pads++;
-            continue;
-        }
-        if (v < 0 || pads > 0)
+        else if (pads > 0 || !(ascii_is_alnum(c) || c == '+' || c == '/'))
             break;
-        bits = bits << 6 | (uint32_t)v;
-        if (++digits % 4 != 1)
-            buf_add_char(b, (char)(bits >> (4 - digits % 4) % 4 * 2));
+        chunk[n++] = (uint8_t)c;
+        if (n == sizeof(chunk)) {
+            decode_chunk(b, chunk, n, pads);
+            n = 0;
+        }
     }
     if (ret_error_at != NULL)
         *ret_error_at = i;
-    return i == text.n && (digits + pads) % 4 == 0;
+    if (i < text.n || n % 4 != 0)
+        return false;
+    if (n > 0)
+        decode_chunk(b, chunk, n, pads);
+    return true;
 }
 
 /* ---- URL encoding ---- */

@@ -93,24 +93,13 @@ int smtp_auth_choose_token(struct smtp_auth *ret, const struct engine_mail *mail
 
 static int decode(struct str text, struct buf *ret, struct err *err)
 {
-    unsigned char *bytes;
-    int n;
-
     text = str_trim(text);
     if (text.n > CHALLENGE_BYTES_MAX)
         return err_set(err, -EINVAL, "smtp: the server's authentication challenge is too long");
-    bytes = xmalloc(text.n + 1);
-    n = EVP_DecodeBlock(bytes, (const unsigned char *)text.p, (int)text.n);
-    if (n >= 0) {
-        for (size_t i = text.n; i > 0 && text.p[i - 1] == '=' && n > 0; i--)
-            n--;
-        buf_add(ret, bytes, (size_t)n);
-    }
-    free(bytes);
-    ERR_clear_error();
-    return n >= 0 ? 0
-                  : err_set(err, -EINVAL,
-                            "smtp: the server's authentication challenge is not valid base64");
+    if (!base64_read(ret, text, false, NULL))
+        return err_set(err, -EINVAL,
+                       "smtp: the server's authentication challenge is not valid base64");
+    return 0;
 }
 
 static void plain(const struct engine_mail *m, struct buf *ret)

@@ -45,6 +45,9 @@ static void base64_decoding_matches_go(void **state UNUSED)
         {"YQ==YQ==", false, NULL, 4},
         {"YQ=a", false, NULL, 3},
         {"Y Q=", false, NULL, 1},
+        {"YR==", false, "a", 0},
+        {" YQ==", false, NULL, 0},
+        {"YWJj====", false, NULL, 4},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
