@@ -9,7 +9,7 @@
 
 static void check_url(struct str url, struct arena *a)
 {
-    struct client_origin o;
+    struct url_parts o;
     struct proxy_config config = {.url = STR("http://p.example"), .no_proxy = url};
     struct proxy_rules rules;
     struct proxy p;
@@ -18,10 +18,10 @@ static void check_url(struct str url, struct arena *a)
     proxy_rules_init(&rules, &config, a);
     buf_init(&b, 0);
     client_escape_url(url, &b);
-    if (client_check_url(buf_str(&b), &o, NULL) == 0) {
+    if (client_check_url(buf_str(&b), a, &o, NULL) == 0) {
         assert(o.host.n > 0 && o.authority.n >= o.host.n && o.port <= 65535);
         assert(!client_has_control(buf_str(&b), 0x21));
-        assert(o.authority.p > b.p && o.authority.p + o.authority.n <= b.p + b.n);
+        assert(str_starts(o.path, STR("/")));
         (void)!proxy_for(&rules, o.https, o.host, o.port, &p, NULL);
     }
     buf_clear(&b);

@@ -173,10 +173,20 @@ struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms
     return call;
 }
 
+void client_call_set_destination(struct call *call, const struct url_parts *url)
+{
+    free(call->destination.host);
+    call->destination = (struct call_destination){.host = xstrndup(url->host.p, url->host.n),
+                                                  .port = url->port,
+                                                  .https = url->https,
+                                                  .has_user = url->has_user};
+}
+
 void client_call_free(struct call *call)
 {
     client_profile_unref(call->token_profile);
     arena_free(call->mail_arena);
+    free(call->destination.host);
     free(call->url);
     free(call);
 }

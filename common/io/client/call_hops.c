@@ -3,43 +3,26 @@
 #include "common/base/text/search.h"
 #include "common/io/client/client_internal.h"
 
-#include <curl/curl.h>
-
 #define MIN_TIMEOUT_MS 1
 #define SMTP_CREDENTIALS_INVALID 535
 
 /* ---- Starting a hop ---- */
 
-/* Checks a proxied request against the allowed destinations. libcurl connects only to the proxy, so
- * the socket check does not see the real destination. This function checks a literal IP address in
- * any notation that libcurl accepts. Resolving and filtering host names is left to the proxy. */
-static int check_literal(const struct client *c, const char *url, struct err *err)
-{
-    CURLU *u = curl_url();
-    char *host = NULL;
-    struct ip ip;
-    int r = 0;
-
-    if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
-        curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK && ip_from_text(&ip, str_from(host)))
-        r = destinations_check(c->opt.destinations, &ip, err);
-    curl_free(host);
-    curl_url_cleanup(u);
-    return r;
-}
-
 static int set_proxy(struct client *c, const struct call *call, struct client_call_spec *spec,
                      enum client_outcome *ret_outcome, struct err *err)
 {
-    struct client_origin o;
-    int r = client_check_url(str_from(spec->url), &o, err);
+    const struct call_destination *to = &call->destination;
+    struct str host = str_from(to->host);
+    struct client_transport *transport = call->queue->transport;
+    int r = client_transport_proxy(transport, to->https, host, to->port, &spec->proxy, err);
+    struct ip ip;
 
-    if (r == 0)
-        r = client_transport_proxy(call->queue->transport, o.https, o.host, o.port, &spec->proxy,
-                                   err);
     if (r < 0 || spec->proxy.url == NULL)
         return r;
-    r = check_literal(c, spec->url, err);
+    /* libcurl connects only to the proxy, so the socket check does not see the real destination. A
+     * literal IP address is checked here. Resolving and filtering names is left to the proxy. */
+    if (ip_from_text(&ip, host))
+        r = destinations_check(c->opt.destinations, &ip, err);
     if (r < 0) {
         c->stats.rejected_destinations++;
         *ret_outcome = CLIENT_CONNECT;
@@ -51,14 +34,12 @@ static int set_headers(struct client *c, const struct call *call, struct client_
                        struct client_headers *headers, struct err *err)
 {
     struct client_profile *p = call->queue->profile;
-    struct client_hop hop = {
-        .credentials = !call->left_host, .body = !call->is_get, .token = STR_EMPTY};
-    struct client_origin o;
-    int r = client_check_url(str_from(spec->url), &o, err);
+    struct client_hop hop = {.credentials = !call->left_host,
+                             .authorized = call->destination.has_user,
+                             .body = !call->is_get,
+                             .token = STR_EMPTY};
+    int r;
 
-    if (r < 0)
-        return r;
-    hop.authorized = o.user;
     if (client_profile_oauth2(p) != NULL && hop.credentials)
         (void)oauth2_token(client_profile_oauth2(p), loop_now(c->loop).mono_ms, &hop.token);
     r = client_profile_headers(p, call->spec.headers, call->spec.headers_n, &hop, headers, err);
@@ -171,36 +152,18 @@ static bool is_same_host(struct str first, struct str other)
            other.p[other.n - first.n - 1] == '.' && str_ends_nocase(other, first);
 }
 
-/* Returns true if a call that started with HTTPS is redirected to HTTP, which would expose its
- * credentials to eavesdroppers. */
-static bool is_downgrade(const struct call *call, const struct client_origin *to)
+/* Returns true if the URLs have the same path and query. A trailing slash in the path is ignored,
+ * because servers often add one. */
+static bool is_same_resource(const char *first, const char *second)
 {
-    return str_starts_nocase(str_from(call->spec.url), STR("https://")) && !to->https;
-}
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    struct url_parts x, y;
 
-/* The path and query of a URL. A trailing slash is removed from the path, because servers often add
- * one. */
-struct resource {
-    struct str path, query;
-};
-
-static struct resource resource_of(struct str url)
-{
-    struct resource p;
-    struct str rest = str_sub(url, str_find_char(url, ':') + 3, url.n);
-    size_t n;
-
-    rest = str_sub(rest, str_find_char(rest, '/'), str_find_char(rest, '#'));
-    n = str_find_char(rest, '?');
-    p = (struct resource){.path = str_sub(rest, 0, n), .query = str_sub(rest, n, rest.n)};
-    if (str_ends(p.path, STR("/")))
-        p.path.n--;
-    return p;
-}
-
-static bool is_same_resource(struct resource a, struct resource b)
-{
-    return str_eq(a.path, b.path) && str_eq(a.query, b.query);
+    if (url_split(str_from(first), a, &x, NULL) < 0 || url_split(str_from(second), a, &y, NULL) < 0)
+        return false;
+    x.path.n -= str_ends(x.path, STR("/"));
+    y.path.n -= str_ends(y.path, STR("/"));
+    return str_eq(x.path, y.path) && str_eq(x.query, y.query);
 }
 
 /* Returns true if the redirect means that the receiver has moved and has not processed the message.
@@ -210,27 +173,30 @@ static bool is_same_resource(struct resource a, struct resource b)
 static bool has_moved(const struct call *call, const char *to, int status)
 {
     const char *from = call->url != NULL ? call->url : call->spec.url;
-    struct resource a = resource_of(str_from(from)), b = resource_of(str_from(to));
 
-    return status == 301 || (status == 302 && is_same_resource(a, b));
+    return status == 301 || (status == 302 && is_same_resource(from, to));
 }
 
 static int follow(struct client *c, struct call *call, const char *to, int status,
                   enum client_outcome *ret_outcome, struct err *err)
 {
-    struct client_origin o;
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    struct url_parts first, next;
 
     *ret_outcome = CLIENT_FAILED;
     if (call->redirects == CLIENT_REDIRECTS_MAX)
         return err_set(err, -ELOOP, "stopped after %d redirects", CLIENT_REDIRECTS_MAX);
-    if (client_check_url(str_from(to), &o, err) < 0)
+    if (url_split(str_from(call->spec.url), a, &first, err) < 0 ||
+        client_check_url(str_from(to), a, &next, err) < 0)
         return err_wrap(err, "cannot follow the redirect");
-    if (!is_same_host(call->host, o.host) || is_downgrade(call, &o))
+    /* A redirect from HTTPS to HTTP would expose the credentials to eavesdroppers. */
+    if (!is_same_host(first.host, next.host) || (first.https && !next.https))
         call->left_host = true;
     if (status < 307 && strcmp(call->spec.method, "HEAD") != 0 && !has_moved(call, to, status))
         call->is_get = true;
     free(call->url);
     call->url = xstrdup(to);
+    client_call_set_destination(call, &next);
     call->redirects++;
     c->stats.redirects++;
     return client_hop_start(c, call, ret_outcome, err);
@@ -240,13 +206,7 @@ static int follow(struct client *c, struct call *call, const char *to, int statu
  * different path or query than the receiver's URL. */
 static bool reached_other_resource(const struct call *call)
 {
-    struct resource requested, final;
-
-    if (call->url == NULL)
-        return false;
-    requested = resource_of(str_from(call->spec.url));
-    final = resource_of(str_from(call->url));
-    return call->is_get || !is_same_resource(requested, final);
+    return call->url != NULL && (call->is_get || !is_same_resource(call->spec.url, call->url));
 }
 
 /* Turns a failure after a redirect into CLIENT_SENT_UNKNOWN, because the server that sent the

@@ -377,14 +377,14 @@ void client_enqueue(struct client *c, struct call *call, struct request_queue *l
     client_queue_update(c, l);
 }
 
-static int check_new(const struct client *c, const struct client_request *r,
-                     struct client_origin *ret_origin, struct err *err)
+static int check_new(const struct client *c, const struct client_request *r, struct arena *a,
+                     struct url_parts *ret_url, struct err *err)
 {
     struct call *found;
     int rc = client_check_request(r, err);
 
     if (rc == 0 && r->mail == NULL)
-        rc = client_check_url(r->url, ret_origin, err);
+        rc = client_check_url(r->url, a, ret_url, err);
     if (rc < 0)
         return rc;
     HASH_FIND(hh, c->calls, &r->id, sizeof(r->id), found);
@@ -397,7 +397,7 @@ static int check_new(const struct client *c, const struct client_request *r,
 /* Determines the request's profile and transport and returns its queue, creating it if
  * necessary. */
 static struct request_queue *queue_for_request(struct client *c, const struct client_request *r,
-                                               const struct client_origin *origin)
+                                               const struct url_parts *url)
 {
     struct client_profile *profile = NULL;
     struct client_transport *transport = NULL;
@@ -415,8 +415,8 @@ static struct request_queue *queue_for_request(struct client *c, const struct cl
             profile = client_profile_get(c->profiles, r->http, loop_now(c->loop).mono_ms);
             transport = client_transport_ref(client_profile_transport(profile));
         }
-        buf_add_fmt(&where, "%s" STR_FMT, origin->https ? "https://" : "http://",
-                    STR_ARG(origin->authority));
+        buf_add_fmt(&where, "%s" STR_FMT, url->https ? "https://" : "http://",
+                    STR_ARG(url->authority));
     }
     l = client_queue_for(c, r, buf_str(&where), profile, transport);
     client_profile_unref(profile);
@@ -427,7 +427,8 @@ static struct request_queue *queue_for_request(struct client *c, const struct cl
 int client_send(struct client *c, const struct client_request *r, struct err *err)
 {
     struct client_request escaped = *r;
-    struct client_origin origin = {0};
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1) / 2);
+    struct url_parts parts = {0};
     struct buf url CLEARED = BUF_EMPTY;
     struct call *call;
     struct request_queue *l;
@@ -438,10 +439,10 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
         client_escape_url(r->url, &url);
         escaped.url = buf_str(&url);
     }
-    rc = check_new(c, &escaped, &origin, err);
+    rc = check_new(c, &escaped, a, &parts, err);
     if (rc < 0)
         return rc;
-    l = queue_for_request(c, &escaped, &origin);
+    l = queue_for_request(c, &escaped, &parts);
     if (is_full(c, l, client_call_bytes(&escaped))) {
         c->stats.rejected_full++;
         rc = err_set(err, -ENOSPC, "the outgoing request queue is full (%zu requests, %zu bytes)",
@@ -450,11 +451,8 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
         return rc;
     }
     call = client_call_new(&escaped, loop_now(c->loop).mono_ms);
-    if (origin.host.n > 0) {
-        size_t at = (size_t)(origin.host.p - escaped.url.p);
-
-        call->host = str_sub(str_from(call->spec.url), at, at + origin.host.n);
-    }
+    if (r->mail == NULL)
+        client_call_set_destination(call, &parts);
     c->stats.accepted++;
     client_enqueue(c, call, l);
     client_pump(c);

@@ -36,7 +36,6 @@ struct call {
     /* Set in CALL_IN_FLIGHT, but NULL once an SMTP session has taken over the connection. */
     struct client_transfer *transfer;
     struct client_call_spec spec; /* The original request, before any redirect. */
-    struct str host;              /* Host part of spec.url. */
     size_t bytes;                 /* Size of the allocation, including the strings. */
     int64_t sent_mono_ms;         /* Time of client_send. */
     int64_t due_mono_ms;
@@ -48,6 +47,12 @@ struct call {
     /* State of the redirect chain. */
     unsigned redirects;
     char *url; /* Target of the last redirect, owned by the call. NULL if spec.url applies. */
+    /* Parts of the current hop's URL, which are kept to parse it only once. Unset for an email. */
+    struct call_destination {
+        char *host; /* Owned by the call. */
+        unsigned port;
+        bool https, has_user;
+    } destination;
     bool is_get, left_host;
     enum client_conn_mode conn_mode; /* Connection requirement for the next hop. */
 
@@ -138,6 +143,7 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
 
 MUST_CHECK int client_check_request(const struct client_request *r, struct err *err);
 struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms);
+void client_call_set_destination(struct call *call, const struct url_parts *url);
 size_t client_call_bytes(const struct client_request *r);
 void client_call_free(struct call *call);
 

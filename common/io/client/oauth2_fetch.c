@@ -18,7 +18,7 @@ static int start_token_fetch(struct client *c, struct client_profile *p, struct 
                                .timeout_ms = OAUTH2_TIMEOUT_MS,
                                .response_bytes_max = OAUTH2_ANSWER_BYTES_MAX,
                                .queue = STR("oauth2")};
-    struct client_origin origin = {0};
+    struct url_parts url = {0};
     struct call *call;
     int rc = oauth2_build_request(o, now.wall_ms, a, &token_request, err);
 
@@ -29,13 +29,14 @@ static int start_token_fetch(struct client *c, struct client_profile *p, struct 
     if (token_request.authorization.n > 0)
         headers[r.headers_n++] = (struct client_header){.name = STR("Authorization"),
                                                         .value = token_request.authorization};
-    if (client_check_request(&r, err) < 0 || client_check_url(r.url, &origin, err) < 0) {
+    if (client_check_request(&r, err) < 0 || client_check_url(r.url, a, &url, err) < 0) {
         oauth2_cancel_fetch(o);
         return err_wrap(err, "oauth2: token_url");
     }
     call = client_call_new(&r, now.mono_ms);
+    client_call_set_destination(call, &url);
     call->token_profile = client_profile_ref(p);
-    client_enqueue(c, call, client_queue_for(c, &r, origin.authority, NULL, oauth2_transport(o)));
+    client_enqueue(c, call, client_queue_for(c, &r, url.authority, NULL, oauth2_transport(o)));
     return 0;
 }
 

@@ -172,10 +172,9 @@ static void on_pool_idle(void *arg UNUSED)
 {
 }
 
-static void prepare_handshake(struct websocket *w, struct str url, const struct client_origin *to)
+static void prepare_handshake(struct websocket *w, const struct url_parts *to, struct arena *a)
 {
-    struct str target =
-        str_sub(url, (size_t)(to->authority.p - url.p) + to->authority.n, str_find_char(url, '#'));
+    struct str target = arena_fmt(a, "%s%s%s", to->path.p, to->query.n > 0 ? "?" : "", to->query.p);
     struct websocket_codec_options o = {.authority = to->authority,
                                         .target = target,
                                         .user_agent = w->set->o.user_agent,
@@ -206,16 +205,17 @@ static int connect_to(struct websocket *w, struct str url, struct client_transpo
                                     .is_stream = true,
                                     .arg = w};
     struct client_transfer *transfer;
-    struct client_origin to;
+    struct arena *a CLEARED_ARENA = arena_new(KIB(1));
+    struct url_parts to;
     struct ip ip;
 
-    if (client_check_url(url, &to, err) < 0 || client_transport_check(transport, err) < 0 ||
+    if (client_check_url(url, a, &to, err) < 0 || client_transport_check(transport, err) < 0 ||
         client_transport_proxy(transport, to.https, to.host, to.port, &spec.proxy, err) < 0)
         return -EINVAL;
     /* With a proxy, the pool checks only the proxy's address. */
     if (ip_from_text(&ip, to.host) && destinations_check(o->destinations, &ip, err) < 0)
         return -EPERM;
-    prepare_handshake(w, url, &to);
+    prepare_handshake(w, &to, a);
     if (client_pool_new(&pool, &w->pool, err) < 0)
         return -ENOMEM;
     return client_pool_start(w->pool, &spec, &transfer, err);
