@@ -9,6 +9,7 @@
 
 #include "common/base/rand.h"
 #include "common/core/api/cors.h"
+#include "common/core/integrations/message_url.h"
 
 #include <assert.h>
 #include <signal.h>
@@ -358,12 +359,10 @@ static int set_external_url(struct daemon *d, uint16_t port, struct err *err)
  * prefix for the root is "". */
 static void set_route_prefix(struct daemon *d)
 {
-    struct str p = str_from(d->settings->route_prefix), rest;
+    struct str p = str_from(d->settings->route_prefix);
 
-    if (p.n == 0) {
-        rest = str_from(strstr(d->external_url, "://") + 3);
-        p = str_sub(rest, str_find_char(rest, '/'), rest.n);
-    }
+    if (p.n == 0)
+        p = url_path(str_from(d->external_url));
     while (p.n > 0 && p.p[0] == '/')
         p = str_sub(p, 1, p.n);
     while (p.n > 0 && p.p[p.n - 1] == '/')

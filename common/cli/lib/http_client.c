@@ -8,6 +8,7 @@
 #include "common/cli/lib/table.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
+#include "common/io/sys/url_parts.h"
 #include "common/io/tls/tls_roots.h"
 
 #include <curl/curl.h>
@@ -609,18 +610,18 @@ void cli_response_clear(struct cli_response *a)
 static bool find_redirect_url(const struct cli_http *h, const struct cli_response *a,
                               const char *path, struct buf *ret)
 {
-    struct str url = STR_EMPTY, rest;
+    struct arena *scratch CLEARED_ARENA = arena_new(KIB(1));
+    struct str url = STR_EMPTY;
+    struct url_parts parts;
 
     if ((a->status != 421 && a->status != 503) || json_get_str(a->json, "url", &url, NULL) < 0)
         return false;
-    if (!str_starts(url, STR("https://")) &&
-        !(str_starts(url, STR("http://")) && str_starts(str_from(h->url), STR("http://"))))
-        return false;
     while (str_ends(url, STR("/")))
         url.n--;
-    rest = str_sub(url, 8, url.n);
+    if (url_split(url, scratch, &parts, NULL) < 0 || !cli_http_is_safe_url(h, url))
+        return false;
     buf_add_str(ret, url);
-    if (str_find_char(rest, '/') == rest.n)
+    if (str_eq_c(parts.path, "/"))
         buf_add_str(ret, str_from(path));
     return true;
 }

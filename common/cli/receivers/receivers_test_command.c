@@ -16,6 +16,7 @@
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"
 #include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/url_parts.h"
 #include "global/core/incidents/paging/contact_validation.h"
 
 #include <stdio.h>
@@ -63,13 +64,11 @@ static void print_mail(const struct engine_mail *m)
 /* Returns only the scheme and host of a URL that is itself a secret. */
 static struct str hide_secret_url(struct str url, struct arena *a)
 {
-    size_t slashes = str_contains(url, STR("://")) ? str_find_char(url, ':') + 3 : 0;
-    size_t host = slashes + str_find_char(str_sub(url, slashes, url.n), '/');
-    struct str origin = str_sub(url, 0, host);
+    struct url_parts parts;
 
-    if (str_contains(origin, STR("@")))
+    if (url_split(url, a, &parts, NULL) < 0 || parts.has_user)
         return STR("<secret>");
-    return arena_fmt(a, STR_FMT "/<secret>", STR_ARG(origin));
+    return arena_fmt(a, "%s://%s/<secret>", parts.https ? "https" : "http", parts.authority.p);
 }
 
 static void print_request(const struct engine_send *s, const struct redactor *r, bool secret_url,

@@ -3,6 +3,7 @@
 #include "common/base/text/words.h"
 #include "common/base/utf8.h"
 #include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/url_parts.h"
 
 #include <inttypes.h>
 #include <unistd.h>
@@ -160,7 +161,7 @@ static int try_url(struct query_server *s, struct str url, struct err *err)
 int server_open(struct query_server *s, const struct cli_http *http, struct str url,
                 struct err *err)
 {
-    struct str rest;
+    struct url_parts parts;
     int rc;
 
     *s = (struct query_server){.http = *http};
@@ -168,11 +169,10 @@ int server_open(struct query_server *s, const struct cli_http *http, struct str 
     if (cli_http_set_url(&s->http, url, err) < 0)
         return -EINVAL;
     url = str_from(s->http.url);
-    rest = str_sub(url, str_find_char(url, '/') + 2, url.n);
-    if (rest.n == 0 || str_contains(rest, STR("@")))
+    if (url_split(url, http->arena, &parts, NULL) < 0 || str_contains(url, STR("@")))
         return err_set(err, -EINVAL,
                        "invalid URL; " CHECK_URL ", and put credentials in --http.config.file");
-    s->name = arena_str(http->arena, str_sub(rest, 0, str_find_any(rest, 0, "/?"))).p;
+    s->name = parts.authority.p;
     /* The whole path comes first, because a proxy can serve the API below a path like /query. */
     rc = try_url(s, str_sub(url, 0, str_find_char(url, '?')), err);
     url = without_view(str_from(s->http.url));
