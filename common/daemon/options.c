@@ -1,8 +1,10 @@
 #include "common/daemon/options.h"
 
 #include "common/base/text/float_text.h"
+#include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/daemon/command_line.h"
 #include "common/daemon/version.h"
 
 #include <stdckdint.h>
@@ -52,15 +54,6 @@ static int set_value(const struct option_row *row, const char *text, struct err 
     return err_set(err, -EINVAL, "unknown flag type");
 }
 
-static const struct option_row *find(const struct option_program *p, struct str name)
-{
-    for (size_t i = 0; i < p->rows_n; i++) {
-        if (str_eq_c(name, p->rows[i].name))
-            return &p->rows[i];
-    }
-    return NULL;
-}
-
 static void print_help(const struct option_program *p)
 {
     printf("usage: %s [<flags>]\n\n%s\n\nFlags:\n", p->name, p->summary);
@@ -80,38 +73,42 @@ static void print_help(const struct option_program *p)
     }
 }
 
-static int parse_one(const struct option_program *p, int argc, char **argv, int *i, bool *seen,
-                     struct err *err)
+static struct flag *flags_of(const struct option_program *p, struct arena *a)
 {
-    struct str arg = str_from(argv[*i]), name;
-    const char *value = NULL;
-    const struct option_row *row;
-    bool negated = false;
+    struct flag *flags = ARENA_ARRAY(a, struct flag, p->rows_n);
 
-    if (!str_starts(arg, STR("--")))
-        return err_set(err, -EINVAL, "unexpected %s", argv[*i]);
-    name = str_sub(arg, 2, str_find_char(arg, '='));
-    if (2 + name.n < arg.n)
-        value = arg.p + 2 + name.n + 1;
-    row = find(p, name);
-    if (row == NULL && str_starts(name, STR("no-"))) {
-        row = find(p, str_sub(name, 3, name.n));
-        negated = true;
+    for (size_t i = 0; i < p->rows_n; i++) {
+        flags[i].name = p->rows[i].name;
+        flags[i].needs_value = p->rows[i].kind != OPTION_BOOL;
     }
-    if (row == NULL || (negated && (row->kind != OPTION_BOOL || value != NULL)))
-        return err_set(err, -EINVAL, "unknown long flag '--" STR_FMT "'", STR_ARG(name));
-    if (row->kind == OPTION_BOOL && value == NULL)
-        value = negated ? "false" : "true";
-    if (value == NULL) {
-        if (*i + 1 >= argc)
-            return err_set(err, -EINVAL, "expected argument for flag '--%s'", row->name);
-        value = argv[++*i];
-    }
-    if (seen[row - p->rows] && row->kind != OPTION_LIST)
+    return flags;
+}
+
+static int reject_token(const struct command_token *t, struct err *err)
+{
+    struct str text = str_from(t->text), name = str_sub(text, 0, str_find_char(text, '='));
+
+    if (t->kind == COMMAND_MISSING_VALUE)
+        return err_set(err, -EINVAL, "expected argument for flag '%s'", t->text);
+    if (str_starts(text, STR("--")))
+        return err_set(err, -EINVAL, "unknown long flag '" STR_FMT "'", STR_ARG(name));
+    return err_set(err, -EINVAL, "unexpected %s", t->text);
+}
+
+static int apply_token(const struct option_program *p, const struct command_token *t, bool *seen,
+                       struct err *err)
+{
+    const char *value = t->value != NULL ? t->value : t->negated ? "false" : "true";
+    const struct option_row *row;
+
+    if (t->kind != COMMAND_FLAG)
+        return reject_token(t, err);
+    row = &p->rows[t->flag];
+    if (seen[t->flag] && row->kind != OPTION_LIST)
         return err_set(err, -EINVAL, "flag '%s' cannot be repeated", row->name);
-    if (row->kind == OPTION_LIST && !seen[row - p->rows])
+    if (row->kind == OPTION_LIST && !seen[t->flag])
         ((struct option_list *)row->value)->n = 0;
-    seen[row - p->rows] = true;
+    seen[t->flag] = true;
     if (set_value(row, value, err) < 0)
         return err_wrap(err, "--%s", row->name);
     return 0;
@@ -119,26 +116,31 @@ static int parse_one(const struct option_program *p, int argc, char **argv, int 
 
 enum options_result options_parse(const struct option_program *p, int argc, char **argv)
 {
-    bool *seen = xcalloc(p->rows_n, sizeof(*seen));
-    enum options_result result = OPTIONS_RUN;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    bool *seen = ARENA_ARRAY(a, bool, p->rows_n);
+    struct command_line line =
+        command_line_split(flags_of(p, a), p->rows_n, argc > 0 ? argc - 1 : 0, argv + 1, a);
     struct err err;
 
     for (size_t i = 0; i < p->rows_n; i++) {
         if (p->rows[i].fallback != NULL && set_value(&p->rows[i], p->rows[i].fallback, &err) < 0)
             abort(); /* An invalid default in the option table is a programming error. */
     }
-    for (int i = 1; i < argc && result == OPTIONS_RUN; i++) {
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
+    for (size_t i = 0; i < line.n; i++) {
+        const struct command_token *t = &line.v[i];
+
+        if (STR_IS_ONE_OF(str_from(t->text), "--help", "-h")) {
             print_help(p);
-            result = OPTIONS_DONE;
-        } else if (strcmp(argv[i], "--version") == 0) {
+            return OPTIONS_DONE;
+        }
+        if (strcmp(t->text, "--version") == 0) {
             version_print(p->name, TOCSIN_VERSION, p->commit);
-            result = OPTIONS_DONE;
-        } else if (parse_one(p, argc, argv, &i, seen, &err) < 0) {
+            return OPTIONS_DONE;
+        }
+        if (apply_token(p, t, seen, &err) < 0) {
             fprintf(stderr, "%s: error: %s, try --help\n", p->name, err.text);
-            result = OPTIONS_BAD;
+            return OPTIONS_BAD;
         }
     }
-    free(seen);
-    return result;
+    return OPTIONS_RUN;
 }

@@ -3,56 +3,55 @@
 #include "common/base/text/typo.h"
 #include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/option_defaults.h"
+#include "common/daemon/command_line.h"
 
 #include <assert.h>
 
 #define SWITCHED_OFF "no"
 
-static const struct cli_option *find_option(const struct cli_command *c, struct str name,
-                                            char letter)
+struct flags {
+    struct flag *v;
+    size_t n, cap;
+};
+
+static const struct cli_option *find_option(const struct cli_command *c, const char *name)
 {
     for (size_t s = 0; s < CLI_SETS_MAX; s++) {
         for (size_t i = 0; i < c->sets[s].n; i++) {
-            const struct cli_option *o = &c->sets[s].options[i];
-
-            if (letter != '\0' ? o->letter == letter : str_eq_c(name, o->name))
-                return o;
+            if (strcmp(name, c->sets[s].options[i].name) == 0)
+                return &c->sets[s].options[i];
         }
     }
     return NULL;
 }
 
-static const struct cli_option *find_in_group(const char *group, struct str name, char letter)
+static void add_flags(struct flags *flags, const struct cli_command *c)
 {
-    size_t n = strlen(group);
+    for (size_t s = 0; s < CLI_SETS_MAX; s++) {
+        for (size_t i = 0; i < c->sets[s].n; i++) {
+            const struct cli_option *o = &c->sets[s].options[i];
 
-    VEC_EACH (cli_commands(), const struct cli_command, c) {
-        bool in_group = n == 0 || (strncmp(c->name, group, n) == 0 &&
-                                   (c->name[n] == ' ' || c->name[n] == '\0'));
-
-        if (in_group && find_option(c, name, letter) != NULL)
-            return find_option(c, name, letter);
+            *VEC_PUSH(flags) = (struct flag){o->name, o->letter, o->value != NULL};
+        }
     }
-    return NULL;
 }
 
 bool cli_takes_next(const char *group, const char *text)
 {
-    const struct cli_option *o;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    char *word = xstrdup(text);
+    size_t n = strlen(group);
+    struct flags flags = {0};
+    struct command_line line;
 
-    if (text[1] == '-') {
-        struct str name = str_from(text + 2);
-
-        o = find_in_group(group, name, '\0');
-        /* --name=value matches no option name, so it yields false. */
-        return o != NULL && o->value != NULL;
+    VEC_EACH (cli_commands(), const struct cli_command, c) {
+        if (n == 0 || (strncmp(c->name, group, n) == 0 && (c->name[n] == ' ' || c->name[n] == 0)))
+            add_flags(&flags, c);
     }
-    for (const char *letter = text + 1; *letter != '\0'; letter++) {
-        o = find_in_group(group, STR_EMPTY, *letter);
-        if (o == NULL || o->value != NULL)
-            return o != NULL && letter[1] == '\0';
-    }
-    return false;
+    line = command_line_split(flags.v, flags.n, 1, &word, scratch);
+    free(flags.v);
+    free(word);
+    return line.v[line.n - 1].kind == COMMAND_MISSING_VALUE;
 }
 
 /* --- Parsing --- */
@@ -94,55 +93,23 @@ static int unknown_option(const struct cli_args *a, const char *text)
     return cli_fail("unknown option %s; see %s %s --help", text, cli_program(), a->command->name);
 }
 
-/* Records an option with its value. `value` is the text after "=" or after the short option's
- * letter. If it is NULL, the next argument is consumed instead. */
-static int add_value(struct cli_args *a, const struct cli_option *o, const char *value, int argc,
-                     char *const *argv, int *at)
+static int add_option(struct cli_args *a, const struct cli_option *o, const struct command_token *t)
 {
-    if (value == NULL && *at + 1 >= argc)
+    if (t->kind == COMMAND_MISSING_VALUE)
         return cli_fail("option --%s requires a value: --%s %s", o->name, o->name, o->value);
-    return add_given(a, o, value != NULL ? value : argv[++*at]);
-}
-
-static int parse_long(struct cli_args *a, int argc, char *const *argv, int *at)
-{
-    struct str name = str_from(argv[*at] + 2);
-    size_t eq = str_find_char(name, '=');
-    const char *value = eq < name.n ? name.p + eq + 1 : NULL;
-    const struct cli_option *o;
-
-    name.n = eq;
-    o = find_option(a->command, name, '\0');
-    if (o == NULL && str_starts(name, STR("no-"))) {
-        o = find_option(a->command, str_sub(name, 3, name.n), '\0');
-        if (o != NULL && o->value == NULL && value == NULL)
-            return add_given(a, o, SWITCHED_OFF);
-        o = NULL;
-    }
-    if (o == NULL)
-        return unknown_option(a, argv[*at]);
     if (o->value != NULL)
-        return add_value(a, o, value, argc, argv, at);
-    if (value == NULL)
-        return add_given(a, o, "");
-    return cli_fail("option --%s does not take a value", o->name);
+        return add_given(a, o, t->value);
+    if (t->value != NULL)
+        return cli_fail("option --%s does not take a value", o->name);
+    return add_given(a, o, t->negated ? SWITCHED_OFF : "");
 }
 
-/* Parses short options such as -q, -sq, -o json and -ojson. */
-static int parse_letters(struct cli_args *a, int argc, char *const *argv, int *at)
+static int add_argument(struct cli_args *a, const char *text, size_t max)
 {
-    const char *text = argv[*at];
-
-    for (const char *letter = text + 1; *letter != '\0'; letter++) {
-        const struct cli_option *o = find_option(a->command, STR_EMPTY, *letter);
-
-        if (o == NULL)
-            return unknown_option(a, text);
-        if (o->value != NULL)
-            return add_value(a, o, letter[1] != '\0' ? letter + 1 : NULL, argc, argv, at);
-        if (add_given(a, o, "") != 0)
-            return 1;
-    }
+    if (a->args_n == max)
+        return cli_fail("unexpected argument \"%s\"; see %s %s --help", text, cli_program(),
+                        a->command->name);
+    a->args[a->args_n++] = text;
     return 0;
 }
 
@@ -189,24 +156,26 @@ int cli_parse(struct cli_args *a, int argc, char *const *argv)
 {
     const struct cli_command *c = a->command;
     struct args_range range = args_range_of(c);
-    bool options = true;
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct flags flags = {0};
+    struct command_line line;
+    int rc = 0;
 
-    for (int i = 0; i < argc; i++) {
-        if (options && strcmp(argv[i], "--") == 0) {
-            options = false;
-        } else if (options && argv[i][0] == '-' && argv[i][1] != '\0') {
-            int rc = argv[i][1] == '-' ? parse_long(a, argc, argv, &i)
-                                       : parse_letters(a, argc, argv, &i);
+    add_flags(&flags, c);
+    line = command_line_split(flags.v, flags.n, argc, argv, scratch);
+    for (size_t i = 0; i < line.n && rc == 0; i++) {
+        const struct command_token *t = &line.v[i];
 
-            if (rc != 0)
-                return rc;
-        } else if (a->args_n == range.max) {
-            return cli_fail("unexpected argument \"%s\"; see %s %s --help", argv[i], cli_program(),
-                            c->name);
-        } else {
-            a->args[a->args_n++] = argv[i];
-        }
+        if (t->kind == COMMAND_ARGUMENT)
+            rc = add_argument(a, t->text, range.max);
+        else if (t->kind == COMMAND_UNKNOWN_FLAG)
+            rc = unknown_option(a, t->text);
+        else if (t->kind != COMMAND_END_OF_FLAGS)
+            rc = add_option(a, find_option(c, flags.v[t->flag].name), t);
     }
+    free(flags.v);
+    if (rc != 0)
+        return rc;
     if (a->args_n < range.min)
         return cli_fail("missing argument: \"%s\" requires %s; see %s %s --help", c->name, c->args,
                         cli_program(), c->name);
@@ -225,12 +194,12 @@ static const char *next_given(const struct cli_args *a, const char *name, size_t
 
 bool cli_has_option(const struct cli_args *a, const char *name)
 {
-    return find_option(a->command, str_from(name), '\0') != NULL;
+    return find_option(a->command, name) != NULL;
 }
 
 static const char *default_of(const struct cli_args *a, const char *name)
 {
-    const struct cli_option *o = find_option(a->command, str_from(name), '\0');
+    const struct cli_option *o = find_option(a->command, name);
     const char *value = NULL;
 
     assert(o != NULL);

@@ -85,6 +85,7 @@ static void invalid_arguments_are_rejected(void **state)
 {
     static const char *const bad[][3] = {
         {"--b.text=1"},
+        {"--a.tex=1"},
         {"a.text"},
         {"--a.text"},
         {"--no-a.text"},
