@@ -16,6 +16,7 @@
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/api/routes.h"
 #include "edge/core/edge.h"
+#include "edge/core/node/migration.h"
 #include "edge/io/am_snapshot_import.h"
 
 #include <errno.h>
@@ -557,7 +558,8 @@ int main(int argc, char **argv)
                                            .receivers = receivers,
                                            .before_start = before_start,
                                            .endpoints = &edge_endpoints,
-                                           .rewrites_rejected_rows = true};
+                                           .rewrites_rejected_rows = true,
+                                           .convert_row = edge_migrate_row};
     enum options_result parsed = options_parse(&options, argc, argv);
     int status;
 

@@ -9,6 +9,7 @@
 #include "global/config_reload.h"
 #include "global/core/api/routes.h"
 #include "global/core/config/delegation/config_tree.h"
+#include "global/core/cluster/node/migration.h"
 #include "global/core/global.h"
 #include "global/history_lines.h"
 #include "global/io/postgres_export.h"
@@ -277,6 +278,7 @@ int main(int argc, char **argv)
                                      .config_files = {&s.config_file},
                                      .discard = discard,
                                      .make_engine = make_engine,
+                                     .convert_row = global_migrate_row,
                                      .receivers = receivers,
                                      .other_secret_files = client_secret_files,
                                      .metrics = metrics,

@@ -275,6 +275,7 @@ static int open_store(struct daemon *d, struct err *err)
     struct store_options options = {.path = d->settings->storage_path,
                                     .queue_txns_min =
                                         d->program->rewrites_rejected_rows ? 0 : QUEUE_TXNS_MIN,
+                                    .convert = d->program->convert_row,
                                     .on_stored = daemon_on_stored,
                                     .wake = post_wake_store,
                                     .on_busy_wait = on_store_locked,
@@ -283,6 +284,23 @@ static int open_store(struct daemon *d, struct err *err)
     if (store_open(&d->store, &options, &d->opening, err) < 0)
         return err_wrap(err, "cannot open the database in %s", d->settings->storage_path);
     return 0;
+}
+
+static void migrate_database(struct daemon *d)
+{
+    struct store_migration m;
+    struct err err;
+
+    if (store_migrate(d->store, &m, &err) < 0)
+        log_error("cannot write the converted database; starting with the data in memory and "
+                  "retrying",
+                  KV("err", (const char *)err.text));
+    else if (m.copy_error.code < 0)
+        log_warn("database converted without keeping a copy; a rollback needs a backup",
+                 KV("from_format", m.format), KV("err", (const char *)m.copy_error.text));
+    else if (m.format != 0)
+        log_info("database converted; delete the copy when you no longer need a rollback",
+                 KV("from_format", m.format), KV("copy", (const char *)m.copy));
 }
 
 static int load_rows(struct daemon *d, struct err *err)
@@ -299,6 +317,7 @@ static int load_rows(struct daemon *d, struct err *err)
         log_error("the database may have lost committed changes; resynchronizing");
     log_info("database loaded", KV("path", d->settings->storage_path), KV("rows", d->opening.rows),
              KV("bad_rows", d->opening.bad_rows), KV("clean", d->opening.clean));
+    migrate_database(d);
     return 0;
 }
 

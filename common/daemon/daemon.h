@@ -14,6 +14,7 @@
  * and the web configuration. If a file is invalid, the previous version stays active. */
 #pragma once
 
+#include "common/base/row_migration.h"
 #include "common/core/access/endpoint.h"
 #include "common/core/access/local_logins.h"
 #include "common/core/schema/diagnostics.h"
@@ -178,6 +179,8 @@ struct daemon_program {
 
     /* True if the engine rewrites rows that the database has rejected. */
     bool rewrites_rejected_rows;
+
+    row_converter convert_row; /* The migration of the database. */
 
     const struct endpoint_table *endpoints; /* The engine's route table. */
     /* If true, the engine rejects anonymous requests even if the web configuration has no logins.

@@ -1,5 +1,5 @@
-/* Defines the backup, restore and downgrade commands. Also implements "backup make", including the
- * naming and rotation of backups in a directory. */
+/* Defines the backup and restore commands. Also implements "backup make", including the naming and
+ * rotation of backups in a directory. */
 #include "common/cli/admin/backup.h"
 
 #include "common/base/arrays.h"
@@ -235,15 +235,6 @@ static const struct cli_option restore_options[] = {
     {.name = "force", .help = "Replace an existing database and keep it in DIR/replaced-TIME"},
 };
 
-static const struct cli_option downgrade_options[] = {
-    {.name = "data",
-     .value = "DIR",
-     .help = "Data directory of the daemon (its --storage.path)",
-     .required = true},
-    {.name = "ignore-edits",
-     .help = "Continue although the older version will ignore edits, people and locks"},
-};
-
 static const struct cli_option verify_options[] = {
     {.name = "start", .help = "Test the backup by starting an isolated daemon", .fallback = "true"},
 };
@@ -303,23 +294,6 @@ static const struct cli_command commands[] = {
                 "  tocsinctl restore /var/backups/tocsin-edge --data /var/lib/tocsin-edge --force",
         .sets = {CLI_SET(restore_options)},
         .run = cli_backup_restore,
-    },
-    {
-        .name = "downgrade",
-        .summary = "Convert a data directory for use with an older version of tocsin",
-        .text = "Converts a data directory to database format 1, which older versions of\n"
-                "tocsin can open. No data is lost. Stop the daemon first, and run the command\n"
-                "as the daemon's user or as root.\n\n"
-                "The conversion needs free disk space of 4 KB per alert plus 15 times the\n"
-                "size of history.db. If you start the current version again, it upgrades the\n"
-                "data directory automatically.\n\n"
-                "Older versions ignore edits, added people, locks and changed passwords, so\n"
-                "the command stops if a global node has any. Move them into the files first\n"
-                "with \"tocsinctl edit export\".\n\n"
-                "Example:\n"
-                "  tocsinctl downgrade --data /var/lib/tocsin-edge",
-        .sets = {CLI_SET(downgrade_options)},
-        .run = cli_downgrade,
     },
 };
 

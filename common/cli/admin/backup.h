@@ -59,11 +59,6 @@ int backup_verify(const char *path, bool start);
 MUST_CHECK int backup_choose_history(const char *data, const char *unpacked, bool *ret_keep,
                                      struct err *err);
 
-/* When running as root, gives the files in the data directory to the directory's owner, so that the
- * daemon can write to them. */
-void backup_chown_files(const char *data);
-
-/* Entry points of "tocsinctl restore", "tocsinctl downgrade" and "tocsinctl backup verify". */
+/* Entry points of "tocsinctl restore" and "tocsinctl backup verify". */
 int cli_backup_restore(const struct cli_args *a);
-int cli_downgrade(const struct cli_args *a);
 int cli_backup_verify(const struct cli_args *a);

@@ -168,7 +168,9 @@ static int install_files(struct restore_state *r, const char *work, struct err *
     return rc == 0 ? dir_sync(data, err) : rc;
 }
 
-void backup_chown_files(const char *data)
+/* When running as root, gives the files in the data directory to the directory's owner, so that the
+ * daemon can write to them. */
+static void chown_files(const char *data)
 {
     struct stat st;
     const struct dirent *e;
@@ -236,7 +238,7 @@ int cli_backup_restore(const struct cli_args *a)
         rc = restore(&r, directory.path, &err);
         temp_directory_close(&directory);
     }
-    backup_chown_files(r.data);
+    chown_files(r.data);
     close(r.lock);
     if (r.replaced != NULL)
         printf("the previous files were moved to %s; delete that directory when you no longer need "

@@ -67,7 +67,7 @@ static const char general_help[] =
     "  ~/.config/prometheus/amtool.yml\n"
     "  /etc/prometheus/amtool.yml\n\n"
     "The amtool files apply only to commands that have the --alertmanager.url\n"
-    "option. The pki, backup, restore, downgrade, export-alertmanager, import and\n"
+    "option. The pki, backup, restore, export-alertmanager, import and\n"
     "\"receivers test\" commands do not read any of these files.\n\n"
     "Environment variables:\n\n"
     "  TOCSIN_GLOBAL_URL   Default for --global.url; overrides the config file\n"
@@ -107,7 +107,7 @@ static const struct {
                                 "receivers hash-password capacity edit"},
     {"Logins and API tokens", "login logout whoami password token"},
     {"Certificates", "pki"},
-    {"Backups and migration", "backup restore downgrade export-alertmanager import backtest"},
+    {"Backups and migration", "backup restore export-alertmanager import backtest"},
     {"Other commands", ""},
 };
 

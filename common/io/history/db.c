@@ -304,33 +304,6 @@ int history_file_each(const char *directory, struct history_range range,
     return r;
 }
 
-static void sql_unpack(sqlite3_context *c, int n UNUSED, sqlite3_value **v)
-{
-    struct buf text CLEARED = BUF_EMPTY;
-    const void *body = sqlite3_value_blob(v[0]);
-
-    history_body_unpack((struct str){body, (size_t)sqlite3_value_bytes(v[0])}, &text);
-    sqlite3_result_blob64(c, text.p, text.n, SQLITE_TRANSIENT);
-}
-
-int history_file_downgrade(const char *directory, struct err *err)
-{
-    struct buf path CLEARED = BUF_EMPTY;
-    struct history_file *f;
-    int r;
-
-    buf_add_fmt(&path, "%s/" HISTORY_FILE, directory);
-    if (access(path.p, F_OK) < 0 && errno == ENOENT)
-        return 0;
-    r = history_file_open(directory, &f, err);
-    if (r < 0)
-        return r;
-    (void)sqlite3_create_function(f->db, "unpack", 1, SQLITE_UTF8, NULL, sql_unpack, NULL, NULL);
-    r = run(f, "BEGIN; UPDATE blocks SET body = unpack(body); PRAGMA user_version=1; COMMIT", err);
-    history_file_close(f);
-    return r;
-}
-
 /* Copies all pages in one backup step, so that a single read transaction sees them. This does not
  * block the writer. */
 static int copy_pages(sqlite3 *from, sqlite3 *to)

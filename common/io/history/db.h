@@ -55,9 +55,6 @@ MUST_CHECK int history_file_each(const char *directory, struct history_range ran
                                  bool (*on_block)(const struct history_block *b, void *arg),
                                  void *arg, struct err *err);
 
-/* Converts the file to schema 1. The daemon must be stopped. A missing file is not an error. */
-MUST_CHECK int history_file_downgrade(const char *directory, struct err *err);
-
 /* Copies a consistent snapshot of the history to the new file `to`. The daemon can keep writing
  * meanwhile. Returns -ENOENT if there is no history file. */
 MUST_CHECK int history_file_copy(const char *directory, const char *to, struct err *err);

@@ -465,10 +465,8 @@ int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, stru
 
 int store_db_begin(struct store_db *d, struct err *err)
 {
-    int rc = store_db_upgrade(d, err);
+    int rc = d->rowids_loaded ? 0 : store_db_scan(d, UINT64_MAX, NULL, NULL, err);
 
-    if (rc == 0 && !d->rowids_loaded)
-        rc = store_db_scan(d, UINT64_MAX, NULL, NULL, err);
     return rc < 0 ? rc : store_db_step(d, d->begin, "cannot begin a transaction", err);
 }
 

@@ -23,9 +23,6 @@ struct store_db {
     /* Called each time the connection starts to wait for another program. May be NULL. */
     void (*on_busy_wait)(void *arg);
     void *arg;
-    /* True after an attempt to convert the `keyed` table. Kept across reopens, so that a failed
-     * conversion is not retried. */
-    bool conversion_attempted;
 
     /* NULL if closed. The members below are valid only while the connection is open. */
     sqlite3 *handle;
@@ -57,15 +54,11 @@ void store_db_close(struct store_db *d);
 MUST_CHECK int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err);
 
 /* A transaction consists of store_db_begin, any number of store_db_apply calls, and
- * store_db_commit. The first begin upgrades an older schema, and scans all rows unless
- * store_db_scan has already done so. */
+ * store_db_commit. The first begin scans all rows, unless store_db_scan has already done so. */
 MUST_CHECK int store_db_begin(struct store_db *d, struct err *err);
 MUST_CHECK int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq,
                               struct err *err);
 MUST_CHECK int store_db_commit(struct store_db *d, uint64_t seq, struct err *err);
-
-/* Converts the database to schema 1. Must be the last operation before the commit. */
-MUST_CHECK int store_db_downgrade(struct store_db *d, struct err *err);
 
 /* Checkpoints the WAL into the database and syncs the database. If `truncate` is set, also empties
  * the WAL file. */

@@ -1,5 +1,5 @@
 /* Internal declarations shared by db.c (opening, schema, transactions), rows.c (the rows table) and
- * upgrade.c (older schemas). */
+ * migrate.c. */
 #pragma once
 
 #include "common/io/store/db.h"
@@ -22,7 +22,3 @@ int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, stru
 
 uint32_t store_row_crc(uint32_t kind, struct str key, uint64_t seq, struct str value);
 void store_db_clear_rowid_map(struct store_db *d);
-
-/* Upgrades the database to the current schema, if necessary. Must be called outside a
- * transaction. */
-int store_db_upgrade(struct store_db *d, struct err *err);

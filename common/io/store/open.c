@@ -169,6 +169,7 @@ static void load_row(const struct store_db_row *row, void *arg)
 {
     struct load *l = arg;
     uint64_t hash = store_row_hash(l->seed, row->kind, row->key);
+    struct row_op op = {.kind = row->kind, .key = row->key, .value = row->value};
 
     if (!row->good) {
         *VEC_PUSH(&l->bad) = row->rowid;
@@ -191,7 +192,10 @@ static void load_row(const struct store_db_row *row, void *arg)
         return;
     *VEC_PUSH(&l->delivered) = hash;
     l->opening->rows++;
-    l->on_row(row->kind, row->key, row->value, l->arg);
+    if (l->s->convert != NULL && l->s->migration.format < STORE_SCHEMA)
+        store_convert_row(l->s, &op);
+    if (!op.remove)
+        l->on_row(op.kind, op.key, op.value, l->arg);
 }
 
 /* Records any data loss in the high-water mark, and moves corrupt rows to bad_rows so that they are
@@ -256,6 +260,8 @@ int store_load(struct store *s, struct store_opening *opening, uint64_t any_orde
     struct err local = {0};
     int rc = -EIO;
 
+    /* Salvaged rows may be in any format. */
+    s->migration.format = opening->damaged ? 1 : s->db.version;
     for (int i = 0; i < LOAD_ATTEMPTS && rc < 0 && s->db.handle != NULL; i++) {
         rc = store_db_scan_prefetched(&s->db, any_order, load_row, &l, &local);
         if (rc == 0)

@@ -228,6 +228,7 @@ void store_free(struct store *s)
         free(t);
     }
     VEC_CLEAR(&s->reports);
+    store_forget_converted(s);
     pthread_cond_destroy(&s->work_cond);
     pthread_cond_destroy(&s->reported_cond);
     pthread_mutex_destroy(&s->mutex);
@@ -285,6 +286,7 @@ struct store *store_new(const struct store_options *options)
         .vfs = options->vfs != NULL ? xstrdup(options->vfs) : NULL,
         .on_stored = options->on_stored,
         .wake = options->wake,
+        .convert = options->convert,
         .arg = options->arg,
         .queue_bytes_max =
             options->queue_bytes_max > 0 ? options->queue_bytes_max : STORE_QUEUE_BYTES_DEFAULT,

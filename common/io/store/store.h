@@ -49,11 +49,11 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "common/base/store_row.h"
+#include "common/base/row_migration.h"
 
 struct store;
 
-#define STORE_SCHEMA 2 /* Schema version, stored in SQLite's user_version. */
+#define STORE_SCHEMA 3 /* The database format, stored in SQLite's user_version. */
 #define STORE_BATCH_TXNS 256
 #define STORE_BATCH_BYTES MIB(1)
 #define STORE_BATCH_DELAY_MS 50
@@ -84,6 +84,7 @@ struct store_options {
     /* The limit is raised as far as needed to hold this many transactions of the largest size that
      * has been queued since the queue was last empty. 0 keeps the limit fixed. */
     size_t queue_txns_min;
+    row_converter convert; /* Converts the rows of an earlier format. May be NULL. */
     /* Receives the reports. Called only from store_dispatch. */
     void (*on_stored)(const struct store_report *report, void *arg);
     /* Asks the loop to call store_dispatch soon. Called from the writer thread or from store_put.
@@ -146,6 +147,17 @@ MUST_CHECK int store_load(struct store *s, struct store_opening *opening, uint64
                           void (*on_row)(uint32_t kind, struct str key, struct str value,
                                          void *arg),
                           void *arg, struct err *err);
+
+struct store_migration {
+    int64_t format;            /* The earlier format of the database, or 0 if it was current. */
+    char copy[STORE_PATH_MAX]; /* The copy of the database in that format. */
+    struct err copy_error;     /* Why there is no copy. Its code is 0 if there is one. */
+};
+
+/* Keeps a copy of a database in an earlier format, and writes the rows that store_load has
+ * converted. Call it before the first store_put. If it fails, the store enters the failing state,
+ * and repeats both steps before its first commit. */
+MUST_CHECK int store_migrate(struct store *s, struct store_migration *ret, struct err *err);
 
 /* Copies the operations and queues them as one transaction. txn must be greater than all earlier
  * IDs. n may be 0, which acts as a barrier.

@@ -1,6 +1,6 @@
 /* Internal declarations shared by store.c (queue and reports, on the loop thread), writer.c
- * (commits and retries, on the writer thread), open.c (startup and loading) and data_directory.c
- * (files and locking). */
+ * (commits and retries, on the writer thread), open.c (startup and loading), migrate.c and
+ * data_directory.c (files and locking). */
 #pragma once
 
 #include "common/base/queue.h"
@@ -89,6 +89,15 @@ struct store {
     unsigned corruption_errors; /* Consecutive corruption errors since the last commit. */
     int64_t measure_ms;
     bool idle_checkpointed;
+
+    row_converter convert;
+    struct row_migration migration;
+    struct {
+        struct row_op *v;
+        size_t n, cap;
+    } converted; /* The converted rows that have not been written yet. */
+    struct store_migration migration_result;
+    bool has_tried_table_conversion;
 };
 
 static inline void store_lock(struct store *s)
@@ -118,6 +127,13 @@ int store_acquire_directory(struct store *s, struct err *err);
 /* Returns -ENOENT if a file in the data directory has been deleted or replaced since this function
  * first saw it, because further writes would be lost. */
 int store_check_files(struct store *s, struct err *err);
+
+/* ---- Migration (migrate.c) ---- */
+/* Converts a loaded row, and keeps the result for store_write_migration if the row has changed. */
+void store_convert_row(struct store *s, struct row_op *row);
+void store_forget_converted(struct store *s);
+/* Brings the database to the current format, if necessary. Call it outside a transaction. */
+int store_write_migration(struct store *s, struct err *err);
 
 /* ---- Writer (writer.c) ---- */
 /* Returns true if the queue must be written now. */

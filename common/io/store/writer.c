@@ -181,8 +181,10 @@ static int write_batch(struct store *s, struct txn *first, size_t txns, uint64_t
 {
     uint64_t seq = s->seq;
     struct txn *t = first;
-    int rc = store_db_begin(&s->db, err);
+    int rc = store_write_migration(s, err);
 
+    if (rc == 0)
+        rc = store_db_begin(&s->db, err);
     for (; rc == 0 && txns > 0; txns--) {
         for (size_t i = 0; rc == 0 && i < t->n; i++)
             rc = store_db_apply(&s->db, &t->ops[i], ++seq, err);
