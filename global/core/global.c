@@ -54,6 +54,7 @@
 #include "global/core/health/missed_alerts.h"
 #include "global/core/health/missing_users.h"
 #include "global/core/health/oncall_gaps.h"
+#include "global/core/health/outdated_peers.h"
 #include "global/core/health/reload_removals.h"
 #include "global/core/health/safety_net.h"
 #include "global/core/health/snitch.h"
@@ -409,6 +410,7 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, g->contact_due_mono_ms);
     wake = min_i64(wake, job_heartbeats_run(g, out));
     wake = min_i64(wake, node_status_check_silent(g, out));
+    wake = min_i64(wake, outdated_peers_run(g, out));
     wake = min_i64(wake, clocks_run(g, out));
     wake = min_i64(wake, file_alarms_run(g, out));
     wake = min_i64(wake, edit_alarms_run(g, out));
@@ -661,6 +663,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     m->job_heartbeats = job_heartbeats_new();
     m->snitch = global_snitch_new();
     m->oncall_gaps = oncall_gaps_new();
+    m->outdated_peers = outdated_peers_new();
     m->file_alarms = file_alarms_new();
     m->edit_alarms = edit_alarms_new();
     m->departed_users = departed_users_new();
@@ -714,6 +717,7 @@ static void free_modules(struct global *g)
     status_requests_free(g);
     self_check_free(g);
     oncall_gaps_free(g);
+    free(node_modules(g)->outdated_peers);
     file_alarms_free(g);
     edit_alarms_free(g);
     departed_users_free(g);

@@ -23,17 +23,12 @@ static int query_version(struct postgres_link *l, uint64_t *ret, struct err *err
 }
 
 /* Records the schema version as a comment on a table, because the schema may belong to the database
- * administrator. Also tries to set the comment on the schema, because older nodes look for it there
- * and would otherwise install their own functions. */
+ * administrator. */
 static int set_version(struct postgres_link *l, struct err *err)
 {
     struct buf sql CLEARED = BUF_EMPTY;
 
-    buf_add_fmt(&sql,
-                "COMMENT ON TABLE tocsin.blocks IS 'tocsin''s history, version %d';"
-                "DO $$ BEGIN COMMENT ON SCHEMA tocsin IS 'tocsin''s history, version %d';"
-                "EXCEPTION WHEN insufficient_privilege THEN NULL; END $$",
-                VERSION, VERSION);
+    buf_add_fmt(&sql, "COMMENT ON TABLE tocsin.blocks IS 'tocsin''s history, version %d'", VERSION);
     return postgres_link_query(l, sql.p, NULL, 0, NULL, err);
 }
 

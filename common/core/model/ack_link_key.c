@@ -128,7 +128,7 @@ bool ack_link_allows_path(struct str path)
     return rest.n == 0 || (rest.p[0] == '/' && verb != NULL && verb->by_link);
 }
 
-struct str ack_link_quick(struct arena *a, struct str url, bool keep_fragment)
+struct str ack_link_quick(struct arena *a, struct str url)
 {
     struct str fragment = str_sub(url, str_find_char(url, '#'), url.n), rest = fragment, view, id;
 
@@ -136,10 +136,9 @@ struct str ack_link_quick(struct arena *a, struct str url, bool keep_fragment)
     if (!str_contains(rest, STR("?" ACK_LINK_QUERY)) || !str_split(&rest, '/', &view) ||
         view.n == 0 || !str_split(&rest, '?', &id))
         return url;
-    return arena_fmt(a, STR_FMT "?%c=" STR_FMT "." STR_FMT STR_FMT,
+    return arena_fmt(a, STR_FMT "?%c=" STR_FMT "." STR_FMT,
                      STR_ARG(str_sub(url, 0, url.n - fragment.n)), view.p[0], STR_ARG(id),
-                     STR_ARG(str_sub(rest, strlen(ACK_LINK_QUERY), rest.n)),
-                     STR_ARG(keep_fragment ? fragment : STR_EMPTY));
+                     STR_ARG(str_sub(rest, strlen(ACK_LINK_QUERY), rest.n)));
 }
 
 /* Returns the letters and digits at the start of the text. Mail and chat services add parameters.

@@ -44,7 +44,7 @@ enum ack_link_status {
 enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct str incident,
                                     struct str key, struct now now, struct str *ret_user);
 
-/* A link has two forms. The full form, BASE/#/incidents/ID?key=KEY, works at every release. The
+/* A link has two forms. The full form, BASE/#/incidents/ID?key=KEY, opens the web interface. The
  * quick form, BASE/?i=ID.KEY (?d= for a digest, ?t= for a test page), lets the node respond with
  * the summary, because browsers do not send fragments. */
 struct ack_link {
@@ -59,9 +59,8 @@ struct ack_link {
 /* Added to a quick link after an action that not all nodes have confirmed. */
 #define ACK_LINK_PENDING "&pending"
 
-/* Converts a link to the quick form, followed by the fragment if an older node may serve it. Any
- * other URL is returned unchanged. */
-struct str ack_link_quick(struct arena *a, struct str url, bool keep_fragment);
+/* Converts a link to the quick form. Any other URL is returned unchanged. */
+struct str ack_link_quick(struct arena *a, struct str url);
 /* Returns false if the request is not for a quick link. */
 bool ack_link_parse(struct str path, struct str query, struct ack_link *ret);
 

@@ -59,7 +59,6 @@ struct notice_page {
     /* Label values that distinguish the incident from others with the same title, or "". */
     struct str detail;
     struct str url;        /* URL at which a person can view and act on the incident. */
-    bool url_may_be_older; /* An older release may serve `url`. See ack_link_quick. */
     int64_t opened_wall_ms;
     int64_t ended_wall_ms; /* 0 if the incident is not resolved. */
     int clock_offset_s;    /* Offset east of UTC of the time zone used to display times. */

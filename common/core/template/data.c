@@ -139,7 +139,7 @@ static struct tv incident_value(struct arena *a, const struct notice_page *p,
         sites[i] = tv_str(shown[i]);
     f[0] = tv_str(p->incident);
     f[1] = tv_str(p->title);
-    f[2] = tv_str(ack_link_quick(a, p->url, p->url_may_be_older));
+    f[2] = tv_str(ack_link_quick(a, p->url));
     f[3] = tv_list(TVT_STRINGS, sites, sites_n);
     f[4] = tv_str(p->team);
     f[5] = tv_str(p->severity);

@@ -8,8 +8,7 @@
 #include "edge/core/standby/roster/stored_roster.h"
 #include "edge/core/standby/standby_internal.h"
 
-#define CHECK_SENDING \
-    "Check that \"rosters\" in global.yml lists the site, and that all global nodes are upgraded."
+#define CHECK_SENDING "Check that \"rosters\" in global.yml lists the site."
 
 static void check_age(const struct edge *e, const char *node, struct now now, struct findings *f)
 {

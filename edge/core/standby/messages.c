@@ -307,9 +307,7 @@ struct str standby_link_url(const struct edge *e, const struct edge_config *c, s
     struct str base = f->web_url.n > 0 ? f->web_url : edge_options(e)->external_url;
     struct str key = ack_link_key(a, str_from(edge_standby(e)->key), id, user, now);
 
-    /* A shared URL may lead to an older edge, which would reject the suffix. */
-    if (f->web_url.n == 0 || edge_standby(e)->message_links)
-        key = ack_link_name_message(a, key, sent_wall_ms);
+    key = ack_link_name_message(a, key, sent_wall_ms);
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT, STR_ARG(base), view, STR_ARG(id));
     return arena_fmt(a, STR_FMT ACK_LINK_PATH_PREFIX "/#/%s/" STR_FMT "?key=" STR_FMT,

@@ -474,7 +474,6 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     if (i->suppressed.n > 0)
         add_suppressed(e, i, n, a);
     set_team_and_severity(e, i, n->common_labels, page, a);
-    page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url = standby_link_url(e, p->outgoing.config, p->to.user, "incidents", page->incident,
                                  sent_wall_ms, now, a);
     if (!p->has_fired_again)
@@ -568,7 +567,6 @@ static const struct notice *build_digest(void *e, struct outbox_message *const *
     ret = digest_notice(entries, n, is_unanswered ? digest_entry_of(e, &opener, a).page : NULL,
                         &recipient, &page, a);
     page->target = receiver;
-    page->url_may_be_older = edge_config(e)->federation->web_url.n > 0;
     page->url =
         standby_link_url(e, v[0]->config, to->user, "digests", page->incident, now.wall_ms, now, a);
     for (size_t k = 0; k < n + (page->digest->opener != NULL); k++) {

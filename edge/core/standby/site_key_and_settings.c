@@ -7,8 +7,6 @@
 
 #define ROW_KEY "site-key" /* The hyphen keeps these row keys distinct from standby IDs. */
 #define ROW_WINDOW "reopen-window"
-#define ROW_SNOOZE "may-snooze"
-#define ROW_MESSAGE_LINKS "message-links"
 #define WINDOW_MAX_MS (30 * MS_PER_DAY)
 
 static bool is_key(struct str s)
@@ -32,28 +30,11 @@ static void update_reopen_window(struct standby *s, const struct json_view *resp
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_WINDOW), arena_fmt(out_arena(out), "%ld", ms));
 }
 
-/* The flag's row exists only while the flag is set. */
-static void update_flag(bool *flag, const char *field, struct str row,
-                        const struct json_view *response, struct out *out)
-{
-    bool is_set = false;
-
-    if (JSON_GET(response, NULL, INTO(field, &is_set)) < 0 || is_set == *flag)
-        return;
-    *flag = is_set;
-    if (is_set)
-        out_put(out, EDGE_ROW_STANDBY, row, STR("1"));
-    else
-        out_delete(out, EDGE_ROW_STANDBY, row);
-}
-
 void standby_update_key(struct standby *s, const struct json_view *response, struct out *out)
 {
     struct str key = STR_EMPTY;
 
     update_reopen_window(s, response, out);
-    update_flag(&s->may_snooze, "snooze", STR(ROW_SNOOZE), response, out);
-    update_flag(&s->message_links, "message_links", STR(ROW_MESSAGE_LINKS), response, out);
     if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key)) {
         s->lacks_answers = false; /* Without a key, the peers' answers cannot be verified. */
         return;
@@ -71,14 +52,6 @@ bool standby_restore_key(struct standby *s, const struct row_op *row)
 {
     uint64_t ms;
 
-    if (str_eq(row->key, STR(ROW_SNOOZE))) {
-        s->may_snooze = true;
-        return true;
-    }
-    if (str_eq(row->key, STR(ROW_MESSAGE_LINKS))) {
-        s->message_links = true;
-        return true;
-    }
     if (str_eq(row->key, STR(ROW_WINDOW))) {
         if (str_to_u64(row->value, &ms) && ms <= WINDOW_MAX_MS)
             s->reopen_ms = (int64_t)ms;

@@ -182,10 +182,6 @@ struct standby {
     struct str link_digest;            /* The digest to which that key belongs, or "". */
     char key[STANDBY_SIGNATURE_N + 1]; /* The site key, or "" if no global node has sent one. */
     int64_t reopen_ms; /* An alert that fires again within this time reopens its incident. */
-    /* A global node has reported that all global nodes and all edges of the site support snoozes.
-     */
-    bool may_snooze;
-    bool message_links;   /* All edges of the site accept link keys that name their message. */
     bool global_responds; /* A global node is responding and could be granted paging duty. */
     int64_t responds_changed_mono_ms; /* When `global_responds` last changed. */
     int64_t begun_mono_ms;            /* When standby last began. */

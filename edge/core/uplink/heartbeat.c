@@ -1,12 +1,14 @@
 #include "edge/core/uplink/heartbeat.h"
 
-#include "common/core/model/capabilities.h"
+#include "common/base/json/json_output.h"
+#include "common/core/model/protocol.h"
 #include "common/core/model/reported_clock.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/batches.h"
 #include "edge/core/uplink/clock_samples.h"
 #include "edge/core/uplink/fast_failover.h"
 #include "edge/core/uplink/paging_duty_grant.h"
+#include "edge/core/uplink/previous_release.h"
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink_internal.h"
 
@@ -57,10 +59,10 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, KV("boot", u->boot), KV("high", spool_high(u->spool)),
              kv_bool("settled", uplink_settled(u, now)), KV("up_ms", now.mono_ms - u->started_ms),
-             KV("firing", spool_stats(u->spool).firing));
-    capabilities_write(&w, CAN_SNOOZE | CAN_PROBE | CAN_MESSAGE_LINKS |
-                               (u->config->share.enabled ? CAN_SNAPSHOTS : 0) |
-                               (u->duty.fast.enabled ? CAN_SHORT_LEASE : 0));
+             KV("firing", spool_stats(u->spool).firing), KV("protocol", PROTOCOL));
+    json_put_flag(&w, "snapshots", u->config->share.enabled);
+    json_put_flag(&w, "short_lease", u->duty.fast.enabled);
+    previous_release_put_heartbeat_flags(&w);
     u->duty.nodes[i].needs_heartbeat = false;
     n->echoed = edge_duty_may_echo(&u->duty, i, now.mono_ms) &&
                 !failover_uses_short_lease(&u->duty, i, now.mono_ms);
@@ -136,13 +138,11 @@ static bool parse_token(const struct json_view *o, const struct uplink_node *n,
     return true;
 }
 
-/* Parses one entry of "streams". Returns false if it is malformed or the stream is not live. Older
- * global nodes omit "grants", in which case the stream is assumed to grant paging duty to the
- * node. */
+/* Parses one entry of "streams". Returns false if it is malformed or the stream is not live. */
 static bool parse_other(const struct json_view *o, struct edge_duty_other *ret, bool *ret_grants)
 {
     struct str node = STR_EMPTY, holder = STR_EMPTY;
-    bool live = false, grants = true;
+    bool live = false, grants = false;
 
     if (!json_view_is(o, JSON_OBJECT) ||
         JSON_GET(o, NULL, INTO("node", &node), INTO("holder", &holder), INTO("live", &live),
@@ -206,8 +206,7 @@ static void update_lowest_edge(struct uplink *u, const struct uplink_node *newes
     edge_duty_set_others(&u->duty, lowest);
 }
 
-/* Measures the node's clock offset from a heartbeat response. Older global nodes do not report
- * their time. */
+/* Measures the node's clock offset from a heartbeat response. */
 static void measure_clock(const struct uplink *u, struct uplink_node *n, const struct channel *sent,
                           const struct json_view *o, struct now now)
 {
@@ -235,12 +234,13 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
 {
     struct edge_duty_token token;
     bool released = false, vacant = false, short_lease = false, connected = !n->known;
-    bool storage_failing = false, wants_hub_sites = false;
+    bool storage_failing = false, wants_hub_sites = false, accepts_snapshots = false;
 
     if (!parse_token(o, n, &token) ||
         JSON_GET(o, NULL, INTO("released", &released), INTO("vacant", &vacant),
                  INTO("short_lease", &short_lease), INTO("storage_failing", &storage_failing),
-                 INTO("wants_reports_for", &wants_hub_sites)) < 0)
+                 INTO("wants_reports_for", &wants_hub_sites),
+                 INTO("snapshots", &accepts_snapshots)) < 0)
         return false;
     if (!lanes_position(u, n, sent, o, now, out))
         return false;
@@ -255,7 +255,7 @@ static bool handle_response(struct uplink *u, struct uplink_node *n, const struc
         orphaned_alerts_read(&n->orphaned, o, sent->sent_ms);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
-    n->accepts_snapshots = (capabilities_read(o) & CAN_SNAPSHOTS) != 0;
+    n->accepts_snapshots = accepts_snapshots;
     u->duty.nodes[uplink_index(u, n)].needs_heartbeat |= wants_hub_sites && !n->wants_hub_sites;
     n->wants_hub_sites = wants_hub_sites;
     measure_clock(u, n, sent, o, now);

@@ -3,6 +3,7 @@
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/paging_duty_grant.h"
+#include "edge/core/uplink/previous_release.h"
 #include "edge/core/uplink/uplink_internal.h"
 
 /* Delay before the next poll, if a poll returned immediately with nothing new. */
@@ -20,7 +21,7 @@ static void send_poll(struct uplink *u, struct uplink_node *n, struct now now, s
     struct str stream = spool_stream(u->spool);
     struct str path = arena_fmt(
         out_arena(out),
-        "/federation/v1/directives?stream=" STR_FMT "&epoch=%llu&since=%llu&kinds=mirror",
+        "/federation/v1/directives?stream=" STR_FMT "&epoch=%llu&since=%llu" PREVIOUS_RELEASE_POLL_PARAMETERS,
         STR_ARG(stream), (unsigned long long)n->poll_epoch, (unsigned long long)n->poll_since);
 
     uplink_send(u, n, CHANNEL_POLL, "GET", path, NULL, now, out);
@@ -198,12 +199,12 @@ static void handle_rejected_journal(struct uplink *u, struct uplink_node *n,
 }
 
 /* Returns whether the response confirms the request, except for the offered mirrors that the node
- * wants. A node that was downgraded since its invitation has ignored the offers. */
+ * wants. */
 static bool read_receipt(struct uplink *u, struct uplink_node *n, const struct engine_delivery *d,
                          struct out *out)
 {
     const struct json_view *o = NULL, *wanted = NULL;
-    bool receipt = false, invited = n->invites_offers;
+    bool receipt = false;
 
     if (d->outcome == SEND_ANSWERED && d->status == 200)
         o = uplink_answer(u, n, d->body, out);
@@ -214,7 +215,7 @@ static bool read_receipt(struct uplink *u, struct uplink_node *n, const struct e
                  INTO("offer", &n->invites_offers)) < 0)
         return false;
     edge_mirrors_note_wanted(u->mirrors, uplink_index(u, n), wanted);
-    return receipt && (wanted != NULL || !invited);
+    return receipt;
 }
 
 void relay_journal_delivered(struct uplink *u, struct uplink_node *n,

@@ -216,20 +216,14 @@ static int parse_attach_body(const struct global *g, struct str body, struct are
 static bool check_cause(const struct global *g, const struct engine_request *r,
                         const struct incident *cause, struct out *out)
 {
-    struct str node = node_lacking(g, CAN_ATTACH);
     const char *obstacle = cause_obstacle(g, cause);
 
-    if (node.n > 0)
-        out_reply_error(out, r->id, 409,
-                        "global node " STR_FMT " has not reported that it supports attaching; "
-                        "upgrade that node, or snooze the incidents instead",
-                        STR_ARG(node));
-    else if (obstacle != NULL)
+    if (obstacle != NULL)
         out_reply_error(out, r->id, 409,
                         "incident %.8s cannot be a cause because it %s; choose another incident, "
                         "or create a manual incident",
                         cause->id, obstacle);
-    return node.n == 0 && obstacle == NULL;
+    return obstacle == NULL;
 }
 
 static bool set_has(const struct incident_set *set, const struct incident *i)

@@ -287,10 +287,6 @@ void incident_post_snooze(struct global *g, const struct engine_request *r, stru
     }
     if (!check_may_acknowledge(g, r, i, &body, out))
         return;
-    if (incident_check_snooze_support(g, i, &err) < 0) {
-        out_reply_error(out, r->id, 409, "%s", err.text);
-        return;
-    }
     if (!pending_write_may_begin(g, r, out))
         return;
     incident_answer(g, i, r->who.user, link_comment(g, body.comment, out), duration_ms,

@@ -67,21 +67,6 @@ static bool check_recipient(struct global *g, const struct engine_request *r,
     return true;
 }
 
-/* An older node ignores manual incidents, but could still be chosen to page them. */
-static bool check_support(const struct global *g, const struct engine_request *r, struct out *out)
-{
-    struct str name = node_lacking(g, CAN_MANUAL_INCIDENTS);
-
-    if (name.n > 0) {
-        out_reply_error(out, r->id, 409,
-                        "global node " STR_FMT " has not reported that it supports manual "
-                        "incidents; upgrade that node, or send an alert instead",
-                        STR_ARG(name));
-        return false;
-    }
-    return true;
-}
-
 static bool check_limit(const struct global *g, const struct engine_request *r, struct out *out)
 {
     if (manual_incidents_open_count(g) < MANUAL_OPEN_MAX)
@@ -113,8 +98,7 @@ void manual_incident_post(struct global *g, const struct engine_request *r, stru
     i = manual_incident_find(g, &request);
     if (i != NULL) {
         creation_answer_later(g, r->id, i, answer_repeated, out);
-    } else if (check_recipient(g, r, &request.alert, out) && check_support(g, r, out) &&
-               check_limit(g, r, out)) {
+    } else if (check_recipient(g, r, &request.alert, out) && check_limit(g, r, out)) {
         i = manual_incident_create(g, &request, out);
         if (request.is_cause)
             cause_acknowledge(g, i, r->who.user, out);

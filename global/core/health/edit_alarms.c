@@ -259,22 +259,9 @@ static void find_overruled(const struct global *g, struct findings *f)
 
 void edit_alarms_findings(const struct global *g, struct findings *f)
 {
-    struct str older = edit_sync_older_node(g, CAN_EDITS);
-    struct str without_people = edit_sync_older_node(g, CAN_PEOPLE);
-
     if (!edits_are_synchronized(g))
         findings_add(f, CHECK_CONFIGURATION, CHECK_WARNING, UNSYNCHRONIZED_FIX, UNSYNCHRONIZED_FMT,
                      node_name(g));
-    if (older.n > 0 && node_config(g)->edits_n > 0)
-        findings_add(
-            f, CHECK_CONFIGURATION, CHECK_WARNING,
-            "Upgrade the node, or move the edits into the files with \"tocsinctl edit export\".",
-            "Global node " STR_FMT " runs a release that ignores edits.", STR_ARG(older));
-    if (without_people.n > 0 && node_config(g)->recorded.records_n > 0)
-        findings_add(f, CHECK_CONFIGURATION, CHECK_WARNING, "Upgrade the node.",
-                     "Global node " STR_FMT
-                     " runs a release that ignores added people, locks and offboardings.",
-                     STR_ARG(without_people));
     find_conflicts(node_config(g), f);
     find_overruled(g, f);
 }

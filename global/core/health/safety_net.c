@@ -110,11 +110,11 @@ static bool has_accepted_page(const struct incident *i)
     return i->facts.shared.page_accepted && (i->facts.paged.n > 0 || throttle_applies(i));
 }
 
-/* Older releases record no Message facts, and the mirror of an incident at many sites may omit
- * them. A node without paging duty may know the firing from another edge than the paging node. */
+/* The mirror of an incident at many sites may omit the Message facts. A node without paging duty
+ * may know the firing from another edge than the paging node. */
 static bool receives_facts(const struct global *g, const struct report *report)
 {
-    return duty_for_stream(g, report->stream) && node_lacking(g, CAN_MESSAGE_LINKS).n == 0 &&
+    return duty_for_stream(g, report->stream) &&
            (node_config(g)->nodes_n <= 1 || !throttle_applies(report->incident));
 }
 

@@ -122,6 +122,28 @@ void incident_on_silent_node(struct global *g, struct str node, bool silent, str
             "the node is reachable again or was removed from the configuration", out);
 }
 
+void incident_on_outdated_peers(struct global *g, struct str names, struct out *out)
+{
+    const struct str alertname = STR("TocsinUpgradeIncomplete");
+    struct label v[] = {{STR_INIT("alertname"), alertname},
+                        {STR_INIT("severity"), STR_INIT("warning")}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(out_arena(out),
+                             "An upgrade has been incomplete for over an hour. Alerts still page, "
+                             "but new features may not work until you upgrade " STR_FMT ".",
+                             STR_ARG(names)),
+        .resolved = names.n == 0};
+    struct incident *i;
+
+    if (alert.resolved && !was_reported(g, alertname))
+        return;
+    i = incident_update_system(g, alertname, &alert, STR("upgrade-incomplete"), alertname,
+                               "all reachable nodes are upgraded", out);
+    if (!alert.resolved)
+        incident_set_system_summary(g, i, alert.summary);
+}
+
 /* ---- clocks ---- */
 
 static struct str clock_summary(struct arena *a, struct str clock, int64_t ahead_ms)
@@ -415,7 +437,7 @@ static void update_band_incident(struct global *g, const char *what, const struc
                         {STR_INIT("what"), str_from(what)},
                         {STR_INIT("within"), band->within}};
     const struct expiry_band *now = expiry_band_of(left_ms, strcmp(what, "ca") == 0);
-    /* The key for 30 days has no suffix, to match older versions that had only one incident. */
+    /* The key for 30 days has no suffix. Stored incidents have these keys. */
     const char *suffix =
         str_eq_c(band->within, "30d") ? "" : arena_fmt(a, "/" STR_FMT, STR_ARG(band->within)).p;
     struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)},

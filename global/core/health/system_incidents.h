@@ -23,6 +23,10 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
  * `silent` is false, resolves it because the node is back or was removed from the configuration. */
 void incident_on_silent_node(struct global *g, struct str node, bool silent, struct out *out);
 
+/* Opens or updates the incident for the peers in `names`, which still need an upgrade. Resolves it
+ * if `names` is empty. */
+void incident_on_outdated_peers(struct global *g, struct str names, struct out *out);
+
 /* Opens or resolves the incident for a clock that is off by `ahead_ms`. The clock belongs to an
  * edge, or to this node if `site` is empty. */
 void incident_on_clock(struct global *g, struct str site, struct str node, bool wrong,

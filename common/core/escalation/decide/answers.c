@@ -200,7 +200,7 @@ void rule_missed_answer(const struct decide_input *in, struct new_facts *ret)
 {
     const struct incident_action *d = actions_last_request(in->facts);
 
-    if (d == NULL || d->answered || !in->requests_are_ordered)
+    if (d == NULL || d->answered)
         return;
     VEC_EACH (&in->facts->shared.acks, const struct ack, a) {
         if (a->revoked || !request_missed_answer(d, a))

@@ -163,7 +163,6 @@ struct decide_input {
      * `step_began_ms`. */
     int64_t request_offset_ms;
     bool run_has_finished;     /* The last review found no next step. */
-    bool requests_are_ordered; /* All answers and requests come from releases that order them. */
 
     struct decide_firings firings;
     struct decide_sites sites;

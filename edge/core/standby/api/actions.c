@@ -88,18 +88,13 @@ const struct standby_verb *standby_verb_find(struct str name)
 
 /* Returns whether the edge can accept the action now, and responds with an error if not. A link
  * also works after standby, because the journal takes its action to the global nodes. */
-static bool check_state(const struct edge *e, const struct standby_verb *verb,
-                        const struct engine_request *r, struct out *out)
+static bool check_state(const struct edge *e, const struct engine_request *r, struct out *out)
 {
     const struct standby *s = edge_standby(e);
 
     if (!s->on && !s->by_link)
         out_reply_error(out, r->id, 409,
                         "this site is not on standby; use a global node to manage its incidents");
-    else if (verb->snoozes && !s->may_snooze)
-        out_reply_error(out, r->id, 409,
-                        "the global tier has not confirmed that all global nodes and all edges of "
-                        "this site support snoozing; acknowledge the incident instead");
     else if (edge_store_is_failing(e))
         out_reply_not_stored(out, r->id);
     else
@@ -148,7 +143,7 @@ bool standby_action_read(struct edge *e, const struct standby_verb *verb,
     if (ret->has_message)
         ret->message = (struct standby_message_ref){ret->user, s->link_digest,
                                                     ack_link_message(r->query, now)};
-    if (!check_state(e, verb, r, out))
+    if (!check_state(e, r, out))
         return false;
     standby_update(e, s, now, out);
     return true;

@@ -96,8 +96,6 @@ static struct str edge_obstacle(const struct sms_request *q)
         return STR("Nothing was acknowledged because your reply could not be saved. Try again.");
     if (reply->verb != SMS_VERB_SNOOZE)
         return STR_EMPTY;
-    if (!edge_standby(q->engine)->may_snooze)
-        return STR("This site cannot snooze yet. Reply with only the code to acknowledge.");
     if (reply->snooze.time_of_day_ms >= 0)
         return STR("Nothing was snoozed because this site does not know your time zone. Use a "
                    "duration, such as \"snooze 2h\".");

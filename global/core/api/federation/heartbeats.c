@@ -7,6 +7,7 @@
 #include "global/core/api/federation/orphaned_alerts.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/previous_release.h"
 #include "global/core/cluster/node/rejected_requests.h"
 #include "global/core/cluster/replication/node_status.h"
 #include "global/core/cluster/sites/clock_skew.h"
@@ -29,11 +30,11 @@
 
 struct heartbeat {
     uint64_t epoch, high, firing;
-    /* Both are 0 if they are out of range, or if an older edge does not report its clock. */
+    /* Both are 0 if they are out of range. */
     int64_t wall_ms, corrected_ms;
     bool settled, failover, standby, clock_outvoted;
     int64_t up_ms; /* -1 if the edge does not report it. */
-    unsigned capabilities;
+    struct edge_report reported;
     struct str boot, holder, granter, config, standby_url;
     struct {
         bool present;
@@ -95,9 +96,9 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                             .up_ms = -1,
                             .holder = STR_EMPTY,
                             .granter = STR_EMPTY,
-                            .standby = true, /* An older edge may have standby steps. */
+                            .standby = true,
                             .standby_url = STR_EMPTY,
-                            .capabilities = capabilities_read(o)};
+                            .reported = edge_report_read(o, PROTOCOL_UNREPORTED)};
     if (JSON_GET(o, err, INTO("epoch", &h->epoch), INTO("high", &h->high),
                  INTO("firing", &h->firing), INTO("wall_ms", &h->wall_ms),
                  INTO("corrected_ms", &h->corrected_ms), INTO("settled", &h->settled),
@@ -186,7 +187,7 @@ static void send_response(struct global *g, const struct engine_request *r, cons
     json_put_flag(w, "short_lease", duty_offers_short_lease(s));
     json_put_flag(w, "storage_failing", node_storage_is_failing(g));
     json_put_flag(w, "wants_reports_for", hubs_want_list(s));
-    capabilities_write(w, s->capabilities & CAN_SNAPSHOTS);
+    json_put_flag(w, "snapshots", s->reported.snapshots);
     ingest_put_kinds(w);
     put_streams(w, g, s);
     orphans_ask(g, s, w);
@@ -214,11 +215,10 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             if (s->boot[0] == '\0') /* This is the first heartbeat since the node started. */
                 reports_note_uptime(g, s, h.up_ms, out);
             apply_heartbeat(g, s, &h);
-            if (stream_set_standby(s, h.standby, h.standby_url) ||
-                s->capabilities != h.capabilities) {
-                s->capabilities = h.capabilities;
+            bool changed = stream_set_report(s, h.reported);
+
+            if (stream_set_standby(s, h.standby, h.standby_url) || changed)
                 stream_put(s, out);
-            }
             if (h.echo.present && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
                 node_modules(g)->federation_counts->grants++;
             else if (h.echo.present && !node_context(g)->stopping)

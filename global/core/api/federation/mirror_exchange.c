@@ -30,15 +30,6 @@
 
 /* ---- long polls ---- */
 
-/* Returns whether mirrors are being withheld from an older edge after an epoch change. A new epoch
- * means that this node's database may have been restored or recreated, so its mirrors could
- * overwrite more recent state at the edge. Older edges do not return that state before they poll,
- * so they are given time to do so. */
-static bool is_poll_held(const struct global *g, const struct stream *s)
-{
-    return !s->names_kinds && node_now(g).mono_ms < s->hold_polls_until_mono_ms;
-}
-
 static bool has_committed_after(const struct mirror_links *v, uint64_t since)
 {
     const struct mirror_link *l;
@@ -55,8 +46,8 @@ static bool has_committed_after(const struct mirror_links *v, uint64_t since)
 
 static bool has_new_mirrors(const struct global *g, const struct stream *s)
 {
-    return !is_poll_held(g, s) && (has_committed_after(&s->site->mirrors, s->poll_since) ||
-                                   has_committed_after(mirrors_for_all_sites(g), s->poll_since));
+    return has_committed_after(&s->site->mirrors, s->poll_since) ||
+           has_committed_after(mirrors_for_all_sites(g), s->poll_since);
 }
 
 static bool has_directives(const struct global *g, const struct stream *s)
@@ -101,20 +92,17 @@ static struct mirror *next_mirror(struct mirror_iter *n)
  * many as fit in one response. */
 static void answer_poll(struct global *g, struct stream *s, struct out *out)
 {
-    bool held = is_poll_held(g, s), may_abridge = mirrors_may_be_abridged(g);
-    bool may_split = node_lacking(g, CAN_PARTIAL_MIRRORS).n == 0;
-    struct mirror_iter iter = {.site = NULL};
+    bool may_abridge = mirrors_may_be_abridged(g);
+    struct mirror_iter iter = {first_after(&s->site->mirrors, s->poll_since),
+                               first_after(mirrors_for_all_sites(g), s->poll_since)};
     struct mirror *m;
-    uint64_t upto = held ? 0 : mirrors_sent_ver(g);
+    uint64_t upto = mirrors_sent_ver(g);
     struct json_writer *w = response_begin(out);
     size_t bytes = 0, roster_bytes = rosters_write(g, s, w);
 
     standby_write_key(g, s->site, w);
     json_put_u64(w, "epoch", mirrors_epoch(g));
     json_key_array(w, "mirrors");
-    if (!held)
-        iter = (struct mirror_iter){first_after(&s->site->mirrors, s->poll_since),
-                                    first_after(mirrors_for_all_sites(g), s->poll_since)};
     while ((m = next_mirror(&iter)) != NULL && !m->pending) {
         struct arena *a CLEARED_ARENA = arena_new(0);
         struct mirror_wire sent;
@@ -126,7 +114,7 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
         sent = mirror_for_next_edge(g, m, may_abridge, a);
         if (timeline_mirror_is_empty(m, sent.body))
             continue;
-        if (may_split && mirror_is_abridged(sent.body))
+        if (mirror_is_abridged(sent.body))
             sent = mirror_part_for_site(g, m, sent, s->site, out_arena(out));
         bytes += sent.body.n;
         json_open_object(w);
@@ -262,15 +250,14 @@ static void record_confirmation(struct global *g, struct stream *s, uint64_t sin
 }
 
 static bool read_poll(struct str query, struct str *ret_stream, uint64_t *ret_epoch,
-                      uint64_t *ret_since, bool *ret_names_kinds)
+                      uint64_t *ret_since)
 {
-    struct str epoch = STR("0"), since = STR("0"), kinds;
+    struct str epoch = STR("0"), since = STR("0");
 
     *ret_stream = STR_EMPTY;
     (void)wire_query(query, "stream", ret_stream);
     (void)wire_query(query, "epoch", &epoch);
     (void)wire_query(query, "since", &since);
-    *ret_names_kinds = wire_query(query, "kinds", &kinds);
     return str_to_u64(epoch, ret_epoch) && str_to_u64(since, ret_since);
 }
 
@@ -279,9 +266,9 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     uint64_t epoch, since;
     struct str uuid;
     struct stream *s;
-    bool same_epoch, names_kinds;
+    bool same_epoch;
 
-    if (!read_poll(r->query, &uuid, &epoch, &since, &names_kinds)) {
+    if (!read_poll(r->query, &uuid, &epoch, &since)) {
         global_reject(g, out, r, REJECTED_BAD_REQUEST, 400,
                       "the \"epoch\" and \"since\" parameters must be numbers");
         return;
@@ -295,7 +282,6 @@ void directives_request(struct global *g, const struct engine_request *r, struct
         return;
     }
     node_modules(g)->federation_counts->polls++;
-    s->names_kinds = names_kinds;
     same_epoch = epoch == mirrors_epoch(g);
     if (s->poll_request != 0)
         answer_poll(g, s, out); /* End the previous poll, which the new one replaces. */
@@ -306,9 +292,7 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     if (!same_epoch || node_context(g)->handed_over || has_directives(g, s))
         answer_poll(g, s, out);
     else
-        stream_poll_set_due(g, s,
-                            is_poll_held(g, s) ? s->hold_polls_until_mono_ms
-                                               : node_now(g).mono_ms + POLL_HOLD_MS);
+        stream_poll_set_due(g, s, node_now(g).mono_ms + POLL_HOLD_MS);
 }
 
 /* ---- journal requests ---- */

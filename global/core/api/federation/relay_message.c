@@ -2,6 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/core/escalation/standby_record.h"
+#include "global/core/cluster/node/previous_release.h"
 #include "global/core/cluster/sites/reported_alert_row.h"
 
 #include <errno.h>
@@ -101,7 +102,8 @@ static void write_stream(struct json_writer *w, const struct relay_stream *s)
 {
     json_open_object(w);
     JSON_PUT_FIELDS(w, stream_fields, s);
-    capabilities_write(w, s->capabilities);
+    edge_report_write(w, s->reported);
+    previous_release_put_edge_flags(w);
     json_key_array(w, "rows");
     for (size_t n = 0; n < s->rows_n; n++)
         write_row(w, &s->rows[n]);
@@ -174,7 +176,7 @@ static bool read_stream(const struct json_view *o, struct arena *a, struct relay
     const struct json_view *rows = NULL, *overrides = NULL;
 
     *s = (struct relay_stream){
-        .heard_ago_ms = -1, .standby_url = STR_EMPTY, .capabilities = capabilities_read(o)};
+        .heard_ago_ms = -1, .standby_url = STR_EMPTY, .reported = edge_report_read(o, 0)};
     if (JSON_GET_FIELDS(o, stream_fields, s, NULL) < 0 || !stream_uuid_valid(s->uuid) ||
         !identity_name_valid(str_from(s->edge.site)) ||
         !identity_name_valid(str_from(s->edge.group)) ||

@@ -4,6 +4,7 @@
 
 #include "global/core/cluster/node/limits.h"
 #include "global/core/cluster/sites/reported_alerts.h"
+#include "global/core/cluster/sites/stream_site_tables.h"
 
 #define RELAY_STREAMS_MAX GLOBAL_STREAMS_MAX
 #define RELAY_ROWS_MAX 500
@@ -52,7 +53,7 @@ struct relay_stream {
     char holder[IDENTITY_NAME_MAX + 1], granter[IDENTITY_NAME_MAX + 1];
     struct str standby_url;
     uint64_t high_epoch, high, firing;
-    unsigned capabilities;
+    struct edge_report reported;
     bool settled, standby;
     /* The rows are complete up to this position. The epoch is 0 if the stream is only listed. */
     uint64_t epoch, cursor;

@@ -60,7 +60,7 @@ static struct relay_stream describe(const struct global *g, const struct stream 
                                .high_epoch = s->high_epoch,
                                .high = s->high,
                                .firing = s->firing,
-                               .capabilities = s->capabilities,
+                               .reported = s->reported,
                                .settled = s->settled,
                                .standby = !s->lacks_standby};
 
@@ -215,11 +215,10 @@ static void apply_contact(struct global *g, struct stream *s, const struct relay
     s->high_epoch = from->high_epoch;
     s->high = from->high;
     s->firing = from->firing;
-    if (stream_set_standby(s, from->standby, from->standby_url) ||
-        s->capabilities != from->capabilities) {
-        s->capabilities = from->capabilities;
+    bool changed = stream_set_report(s, from->reported);
+
+    if (stream_set_standby(s, from->standby, from->standby_url) || changed)
         stream_put(s, out);
-    }
     if (has_moved)
         node_events(g)->on_duty_change(g, s->site, out);
 }

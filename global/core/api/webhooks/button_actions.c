@@ -174,7 +174,6 @@ static enum press_result acknowledge(struct global *g, const struct button_press
     bool is_paging = !incident_acked(i) || requests_await_user(&i->facts, p->user) ||
                      answer_covers_more(g, i, ack.scope);
     int64_t outlived_wall_ms = outlived_ack_wall_ms(i);
-    struct err err;
 
     if (known != NULL)
         return known->revoked || known->outlived || is_paging ? PRESS_OUTDATED : PRESS_REPEATED;
@@ -183,9 +182,6 @@ static enum press_result acknowledge(struct global *g, const struct button_press
         if (!is_paging && !is_ahead_of_node(p, i) && p->token.sent_wall_ms <= outlived_wall_ms)
             return outlived_wall_ms == TIME_NEVER ? PRESS_REPEATED : PRESS_OUTDATED;
         incident_acknowledge_external(g, i, &ack, out);
-    } else if (incident_check_snooze_support(g, i, &err) < 0) {
-        t->obstacle = arena_str(out_arena(out), str_from(err.text));
-        return PRESS_REJECTED;
     } else {
         add_snooze(g, i, ack, out);
     }

@@ -136,8 +136,7 @@ bool phone_answer_incident(struct global *g, const struct phone_answer *a, struc
     int64_t snooze_ms = a->snooze != NULL ? snooze_duration_ms(g, a->snooze, user) : 0;
     struct err err;
 
-    if (a->snooze != NULL && (snooze_check_duration(snooze_ms, &err) < 0 ||
-                              incident_check_snooze_support(g, i, &err) < 0))
+    if (a->snooze != NULL && snooze_check_duration(snooze_ms, &err) < 0)
         why = arena_fmt(out_arena(out), "Nothing was snoozed: %s.", err.text);
     if (why.n > 0) {
         a->channel->respond(g, a->request_id, why, out);

@@ -19,14 +19,13 @@
  * press. */
 static const struct {
     const char *status, *description;
-    bool rang;
 } failure_statuses[] = {
-    {"failed", "sending failed", false},
-    {"undelivered", "the message did not reach the phone", false},
-    {"canceled", "the call or message was canceled", false},
-    {"busy", "the line was busy", true},
-    {"no-answer", "the call was not answered", true},
-    {"completed", "the call ended without a key press, so it may have gone to voicemail", true},
+    {"failed", "sending failed"},
+    {"undelivered", "the message did not reach the phone"},
+    {"canceled", "the call or message was canceled"},
+    {"busy", "the line was busy"},
+    {"no-answer", "the call was not answered"},
+    {"completed", "the call ended without a key press, so it may have gone to voicemail"},
 };
 
 /* Explanations of common Twilio error codes, so that operators need not look them up at
@@ -62,8 +61,7 @@ static void record_failure(struct global *g, size_t failure, const struct http_p
 {
     struct str code = http_param_get(form, "ErrorCode");
     const char *description = explain_error(code);
-    struct undelivered u = {.rang = failure_statuses[failure].rang,
-                            .busy = strcmp(failure_statuses[failure].status, "busy") == 0};
+    struct undelivered u = {.busy = strcmp(failure_statuses[failure].status, "busy") == 0};
 
     str_copy(u.incident, sizeof(u.incident), http_param_get(query, "incident"));
     str_copy(u.target, sizeof(u.target), http_param_get(query, "target"));

@@ -130,6 +130,7 @@ struct node_modules {
     struct monitors *job_heartbeats;
     struct snitch *snitch;
     struct oncall_gaps *oncall_gaps;
+    struct outdated_peers *outdated_peers;
     struct file_alarms *file_alarms;
     struct edit_alarms *edit_alarms;
     struct departed_users *departed_users;

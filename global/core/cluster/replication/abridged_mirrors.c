@@ -59,7 +59,7 @@ bool mirror_abridges(struct str abridged, struct str body)
 
 bool mirrors_may_be_abridged(const struct global *g)
 {
-    return !global_cluster_is_partitioned(g) && node_lacking(g, CAN_ABRIDGED_MIRRORS).n == 0;
+    return !global_cluster_is_partitioned(g);
 }
 
 struct mirror_wire mirror_for_next_edge(const struct global *g, struct mirror *m, bool may_abridge,

@@ -35,8 +35,7 @@ struct rejected_file {
 struct peer {
     char name[IDENTITY_NAME_MAX + 1];
     struct entries files;
-    uint64_t key; /* Identifies the key of the hashes. It is 0 if the node runs an older release. */
-    bool is_plain; /* The hashes in `files` are not keyed. */
+    uint64_t key; /* Identifies the key of the hashes. */
     struct config_hashes config;
     struct {
         struct rejected_file *v;
@@ -46,10 +45,9 @@ struct peer {
 };
 
 struct file_hashes {
-    struct entries keyed, plain; /* This node's files. */
+    struct entries own; /* This node's files. */
     struct config_hashes config;
     uint64_t key;
-    bool is_plain; /* This node publishes `plain`. */
     struct {
         struct peer *v;
         size_t n, cap;
@@ -86,8 +84,7 @@ static void free_state(void *state)
         clear_rejected(p);
     }
     VEC_CLEAR(&t->peers);
-    VEC_CLEAR(&t->keyed);
-    VEC_CLEAR(&t->plain);
+    VEC_CLEAR(&t->own);
     VEC_CLEAR(&t->differing);
     free(t);
 }
@@ -143,7 +140,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
     struct file_hashes *t = state_of(g);
     struct peer *p = find_peer(t, u->origin);
     const struct json_view *o = NULL;
-    struct str text = STR_EMPTY, keyed = STR_EMPTY, config = STR_EMPTY;
+    struct str text = STR_EMPTY, config = STR_EMPTY;
     uint64_t entry;
 
     if (u->own || !identity_name_valid(u->origin) ||
@@ -156,12 +153,9 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
         memcpy(p->name, u->origin.p, u->origin.n);
     }
     p->key = 0;
-    (void)!JSON_GET(o, NULL, INTO("files", &text), INTO("keyed_files", &keyed),
+    (void)!JSON_GET(o, NULL, INTO("keyed_files", &text),
                     INTO_HEX("key", &p->key), INTO("config", &config));
     p->config = config_hashes_parse(config);
-    p->is_plain = p->key == 0 || text.n > 0;
-    if (!p->is_plain)
-        text = keyed;
     p->files.n = 0;
     for (; str_to_hex_u64(str_sub(text, 0, ENTRY_DIGITS), &entry);
          text = str_sub(text, ENTRY_DIGITS, text.n))
@@ -182,9 +176,9 @@ static uint64_t keyed_hash(const struct global *g, uint64_t hash)
     return xxh64(mac, sizeof(mac), 0) | 1;
 }
 
-static uint64_t hash_of(const struct global *g, const struct config_file *f, bool is_plain)
+uint64_t file_shown_hash(const struct global *g, const struct config_file *f)
 {
-    return is_plain || f->hash == 0 ? f->hash : keyed_hash(g, f->part->content_hash);
+    return f->hash == 0 ? 0 : keyed_hash(g, f->part->content_hash);
 }
 
 static void hash_own_config(const struct global *g, struct file_hashes *t)
@@ -199,15 +193,13 @@ static void hash_own_config(const struct global *g, struct file_hashes *t)
          [CONFIG_PART_MAIN] = (uint32_t)keyed_hash(g, c->content_hash),
          [CONFIG_PART_TEMPLATES] = (uint32_t)keyed_hash(g, template_set_hash(c->templates)),
          [CONFIG_PART_LOGINS] = t->logins_hash != 0 ? (uint32_t)keyed_hash(g, t->logins_hash) : 0}};
-    t->keyed.n = t->plain.n = 0;
+    t->own.n = 0;
     for (size_t i = 0; i < c->files_n && i < TEAM_FILES_MAX; i++) {
         uint64_t upper = (uint64_t)config_file_id(c->files[i]->name) << 32;
 
-        *VEC_PUSH(&t->keyed) = upper | (uint32_t)hash_of(g, c->files[i], false);
-        *VEC_PUSH(&t->plain) = upper | (uint32_t)hash_of(g, c->files[i], true);
+        *VEC_PUSH(&t->own) = upper | (uint32_t)file_shown_hash(g, c->files[i]);
     }
-    sort(&t->keyed);
-    sort(&t->plain);
+    sort(&t->own);
 }
 
 static void put_rejected(struct json_writer *w, const struct global_config *c)
@@ -238,15 +230,6 @@ static void put_rejected(struct json_writer *w, const struct global_config *c)
     json_put_bool(w, "rejected_left_out", left_out);
 }
 
-static bool has_older_peer(const struct global *g, const struct file_hashes *t)
-{
-    VEC_EACH (&t->peers, const struct peer, p) {
-        if (p->key == 0 && global_config_find_node(node_config(g), str_from(p->name)) != NULL)
-            return true;
-    }
-    return false;
-}
-
 static void publish(struct global *g, const struct file_hashes *t, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY, files CLEARED = BUF_EMPTY;
@@ -254,10 +237,10 @@ static void publish(struct global *g, const struct file_hashes *t, struct out *o
 
     if (node_config(g)->nodes_n <= 1)
         return;
-    VEC_EACH (t->is_plain ? &t->plain : &t->keyed, const uint64_t, entry)
+    VEC_EACH (&t->own, const uint64_t, entry)
         buf_add_hex_u64(&files, *entry);
     json_open_object(&w);
-    json_put_str(&w, t->is_plain ? "files" : "keyed_files", buf_str(&files));
+    json_put_str(&w, "keyed_files", buf_str(&files));
     JSON_PUT(&w, KV_HEX("key", t->key));
     config_hashes_put(&w, &t->config);
     put_rejected(&w, node_config(g));
@@ -267,13 +250,11 @@ static void publish(struct global *g, const struct file_hashes *t, struct out *o
 
 /* ---- comparison ---- */
 
-/* Returns this node's entries in the peer's format, or NULL if the peer uses another key. A peer
+/* Returns this node's entries, or NULL if the peer uses another key. A peer
  * that has published nothing is NULL, and counts as having no files. */
 static const struct entries *own_entries_for(const struct file_hashes *t, const struct peer *p)
 {
-    if (p == NULL || p->is_plain)
-        return &t->plain;
-    return p->key == t->key ? &t->keyed : NULL;
+    return p == NULL || p->key == t->key ? &t->own : NULL;
 }
 
 /* Adds the names of the entries that only one of the lists has. */
@@ -323,7 +304,7 @@ static bool any_node_has_files(const struct file_hashes *t)
         if (p->files.n > 0)
             return true;
     }
-    return t->plain.n > 0;
+    return t->own.n > 0;
 }
 
 static int64_t step(struct global *g, struct out *out)
@@ -332,13 +313,11 @@ static int64_t step(struct global *g, struct out *out)
     bool changed = t->configs != node_context(g)->reloads ||
                    t->logins_hash != node_context(g)->health.logins.hash;
 
-    if (changed)
+    if (changed) {
         hash_own_config(g, t);
-    else if (node_now(g).mono_ms < t->check_mono_ms)
-        return t->check_mono_ms;
-    if (changed || t->is_plain != has_older_peer(g, t)) {
-        t->is_plain = has_older_peer(g, t);
         publish(g, t, out);
+    } else if (node_now(g).mono_ms < t->check_mono_ms) {
+        return t->check_mono_ms;
     }
     compare(g, t);
     t->check_mono_ms = node_config(g)->nodes_n > 1 && any_node_has_files(t)
@@ -405,11 +384,6 @@ struct peer_file file_on_peer(const struct global *g, struct str node, const str
     return (struct peer_file){str_from(config_file_state_name(state)), error, differs};
 }
 
-uint64_t file_shown_hash(const struct global *g, const struct config_file *f)
-{
-    return hash_of(g, f, state_of(g)->is_plain);
-}
-
 struct config_hashes node_config_hashes(const struct global *g, struct str node)
 {
     const struct peer *p = find_peer(state_of(g), node);
@@ -425,13 +399,12 @@ bool file_version_on(const struct global *g, struct str node, uint32_t id, uint6
     const struct peer *p = find_peer(t, node);
     const struct entries *own = own_entries_for(t, p);
 
-    *ret = version_in(&t->plain, id);
+    *ret = version_in(&t->own, id);
     if (str_eq_c(node, node_name(g)))
         return true;
     if (own == NULL || !global_peer_alive(g, node))
         return false;
-    if (p == NULL || version_in(&p->files, id) != version_in(own, id))
-        *ret = p != NULL ? version_in(&p->files, id) : FILE_VERSION_ABSENT;
+    *ret = p != NULL ? version_in(&p->files, id) : FILE_VERSION_ABSENT;
     return true;
 }
 

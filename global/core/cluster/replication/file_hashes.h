@@ -2,8 +2,7 @@
  * user files. Each node publishes a hash of the active version of each file, and the errors of
  * rejected files. A file differs if a live node has another version or lacks it.
  *
- * The hashes are keyed with the cluster secret, because edges can read them. Older releases can
- * only compare plain hashes of team files, so those are used while the cluster has such a node.
+ * The hashes are keyed with the cluster secret, because edges can read them.
  *
  * Only team files and user files affect the decisions of other modules. health/config_comparison.h
  * compares and reports the rest. */

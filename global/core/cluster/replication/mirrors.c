@@ -372,11 +372,9 @@ bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
 bool mirrors_restore_counters(struct global *g, const struct json_view *row)
 {
     struct mirrors *t = node_modules(g)->mirrors;
-    bool ok = JSON_GET(row, NULL, INTO("epoch", &t->epoch), INTO("ver", &t->ver)) == 0;
 
-    /* Default for rows from older versions of tocsin, which lack the "told" field. */
-    t->sent_ver = t->ver;
-    return ok && JSON_GET(row, NULL, INTO("told", &t->sent_ver)) == 0;
+    return JSON_GET(row, NULL, INTO("epoch", &t->epoch), INTO("ver", &t->ver),
+                    INTO("told", &t->sent_ver)) == 0;
 }
 
 /* ---- this node's mirrors ---- */
@@ -521,12 +519,8 @@ void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
 
     t->epoch = epoch;
     t->sent_ver = 0;
-    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         s->confirmed_ver = 0;
-        s->hold_polls_until_mono_ms = node_now(g).mono_ms + POLL_HOLD_AFTER_EPOCH_MS;
-        if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->hold_polls_until_mono_ms)
-            stream_poll_set_due(g, s, s->hold_polls_until_mono_ms);
-    }
     reissue_after(g, 0, out);
 }
 

@@ -18,8 +18,6 @@
 #define MIRROR_INCIDENT_MAX 64
 #define MIRROR_BODY_MAX KIB(64)
 #define MIRROR_MAC_HEX 64
-/* How long older edges are given to return this node's earlier mirrors after a database restore. */
-#define POLL_HOLD_AFTER_EPOCH_MS (5 * MS_PER_S)
 /* Maximum bytes of mirror bodies in one poll response. The next poll fetches the rest. */
 #define POLL_ANSWER_MAX MIB(1)
 

@@ -3,8 +3,10 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/model/protocol.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/previous_release.h"
 #include "global/core/cluster/replication/cluster.h"
 #include "global/core/cluster/replication/mirror_kind.h"
 #include "global/core/cluster/replication/mirrors.h"
@@ -38,9 +40,8 @@ struct node_status {
     int64_t heard_mono_ms;
     /* `reported` is true once `silent` has been reported since this process started. */
     bool silent, reported;
-    unsigned capabilities;
-    bool reports_contact;
-    uint64_t streams_hash; /* The node's streams_hash, or 0 if its release has no relay. */
+    unsigned protocol;
+    uint64_t streams_hash;
 };
 
 struct node_statuses {
@@ -120,15 +121,15 @@ static void parse_status(struct node_status *f, const struct json_view *o)
     const struct json_view *duty = NULL, *group_duty = NULL, *lost = NULL, *heard = NULL;
 
     f->ownership_hash = f->streams_hash = 0;
+    f->protocol = PROTOCOL_UNREPORTED;
     (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty),
                     INTO_ARRAY("group_duty", &group_duty), INTO_ARRAY("lost", &lost),
-                    INTO_ARRAY("heard", &heard), INTO_HEX("streams", &f->streams_hash));
-    f->capabilities = capabilities_read(o);
+                    INTO_ARRAY("heard", &heard), INTO_HEX("streams", &f->streams_hash),
+                    INTO("protocol", &f->protocol));
     set_names(&f->duty, duty);
     set_names(&f->group_duty, group_duty);
     set_names(&f->lost, lost);
     set_names(&f->heard, heard);
-    f->reports_contact = lost != NULL;
 }
 
 /* Records the status of another node. This node's own mirror is ignored, because its status is
@@ -236,11 +237,8 @@ static void add_body(struct buf *b, struct global *g)
 
     json_open_object(&w);
     JSON_PUT(&w, KV_HEX("owners", node_config(g)->root_ownership_hash),
-             KV_HEX("streams", streams_hash(g)));
-    capabilities_write(&w, CAN_SNOOZE | CAN_MANUAL_INCIDENTS | CAN_OUTRANK | CAN_PROBE |
-                               CAN_LEAVE_SUPPRESSED | CAN_LINK_PAGE | CAN_ABRIDGED_MIRRORS |
-                               CAN_MESSAGE_LINKS | CAN_PARTIAL_MIRRORS | CAN_EDITS | CAN_ATTACH |
-                               CAN_KEEP_ATTACHED | CAN_PEOPLE);
+             KV_HEX("streams", streams_hash(g)), KV("protocol", PROTOCOL));
+    previous_release_put_node_flags(&w);
     add_contact(&w, g);
     shift_receipts_write(&state_of(g)->shift_receipts, node_now(g).wall_ms, &w);
     json_key_array(&w, "duty");
@@ -314,29 +312,25 @@ bool node_status_review_contact(struct global *g)
     return true;
 }
 
-/* A node of an older release reports only its paging duty, which outlasts the contact. */
 int64_t node_status_peer_contact_ago(const struct global *g, const struct site *site,
                                      const struct stream *edge)
 {
     char entry[EDGE_ENTRY_MAX + 1];
-    int64_t ago_ms = TIME_NEVER;
 
     VEC_EACH (state_of(g), const struct node_status, f) {
-        bool hears = !f->reports_contact ? lists(f->duty, site->name, '\n')
-                     : edge != NULL      ? lists(f->heard, edge_entry(edge, entry), '\n')
-                                         : lists(f->heard, site->name, '/');
+        bool hears = edge != NULL ? lists(f->heard, edge_entry(edge, entry), '\n')
+                                  : lists(f->heard, site->name, '/');
 
         if (hears && global_peer_alive(g, str_from(f->name)))
-            ago_ms = min_i64(ago_ms, f->reports_contact ? disconnected_after_ms(g)
-                                                        : DUTY_LEASE_MS + NODE_STATUS_INTERVAL_MS);
+            return disconnected_after_ms(g);
     }
-    return ago_ms;
+    return TIME_NEVER;
 }
 
 bool node_status_lost_with_peer(const struct global *g, const struct site *site)
 {
     VEC_EACH (state_of(g), const struct node_status, f) {
-        if (f->reports_contact && lists(f->heard, site->name, '/') &&
+        if (lists(f->heard, site->name, '/') &&
             !global_peer_alive(g, str_from(f->name)))
             return true;
     }
@@ -412,16 +406,11 @@ bool node_status_configs_agree(const struct global *g)
     return true;
 }
 
-bool node_status_supports(const struct global *g, struct str name, enum capability feature)
+unsigned node_status_protocol(const struct global *g, struct str name)
 {
     const struct node_status *f = find_status(g, name);
 
-    return f != NULL && (f->capabilities & feature);
-}
-
-bool node_status_lacks(const struct global *g, struct str name, enum capability feature)
-{
-    return find_status(g, name) != NULL && !node_status_supports(g, name, feature);
+    return f != NULL ? f->protocol : 0;
 }
 
 uint64_t node_status_streams_hash(const struct global *g, struct str name)
@@ -435,17 +424,6 @@ bool node_status_relays(const struct global *g, struct str name)
 {
     return node_status_streams_hash(g, name) != 0 &&
            global_cluster_liveness(g, name) == CLUSTER_NODE_ALIVE;
-}
-
-struct str node_lacking(const struct global *g, enum capability feature)
-{
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        struct str name = node_config(g)->nodes[n].name;
-
-        if (!str_eq_c(name, node_name(g)) && !node_status_supports(g, name, feature))
-            return name;
-    }
-    return STR_EMPTY;
 }
 
 /* A node with failing storage cannot publish that it has lost paging duty. */

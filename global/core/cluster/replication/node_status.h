@@ -1,14 +1,12 @@
 /* Publishes this node's status to the other global nodes, and owns the table of their statuses. A
  * status contains the node's global_config.root_ownership_hash, the sites and edge groups for which
  * it has paging duty, and the job heartbeats that it has received. It is replicated as a mirror
- * (mirrors.h) named NODE_STATUS_KEY. A node without other configured nodes publishes no status, and
- * neither do older versions of tocsin.
+ * (mirrors.h) named NODE_STATUS_KEY. A node without other configured nodes publishes no status.
  *
  * This module also detects global nodes that have become silent. */
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/model/capabilities.h"
 
 #define NODE_STATUS_KEY "node"
 /* Minimum interval between status updates. It combines the many changes at startup, when duty is
@@ -49,16 +47,13 @@ void node_status_restart_timers(struct global *g);
 /* Returns whether all live global nodes have the same teams and rules as this node, and therefore
  * assign alerts to the same owners. A live node without a status counts as different. */
 bool node_status_configs_agree(const struct global *g);
-/* Returns whether the node's latest status says that it supports the feature. */
-bool node_status_supports(const struct global *g, struct str name, enum capability feature);
-/* Returns whether the node has published a status, and that status does not have the feature. */
-bool node_status_lacks(const struct global *g, struct str name, enum capability feature);
+/* Returns the protocol number in the node's latest status, or 0 if there is none. */
+unsigned node_status_protocol(const struct global *g, struct str name);
 /* Returns the streams_hash in the node's latest status, or 0 if there is none. */
 uint64_t node_status_streams_hash(const struct global *g, struct str name);
-/* Returns whether another node supports the relay (M7) and is alive in the cluster. */
+/* Returns whether another node takes part in the relay (M7), because it has published a status
+ * and is alive in the cluster. */
 bool node_status_relays(const struct global *g, struct str name);
-/* Returns the name of a global node that has not reported the feature, or "". */
-struct str node_lacking(const struct global *g, enum capability feature);
 /* Iterates over the other live nodes whose status says that they have duty for the site. Pass NULL
  * as `after` to start. Returns NULL at the end. */
 const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,

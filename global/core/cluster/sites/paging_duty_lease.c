@@ -52,7 +52,7 @@ bool duty_offers_short_lease(const struct stream *asking)
     const struct stream *s;
 
     TAILQ_FOREACH (s, &asking->site->streams, site_link) {
-        if (!(s->capabilities & CAN_SHORT_LEASE) && stream_live(s) && stream_same_group(s, asking))
+        if (!s->reported.short_lease && stream_live(s) && stream_same_group(s, asking))
             return false;
     }
     return true;

@@ -118,15 +118,12 @@ void sites_watch(struct global *g, struct stream *s)
 
 void stream_probe(struct global *g, struct stream *s)
 {
-    bool is_known_older_edge = !s->names_kinds && !s->is_relayed && s->last_heard_mono_ms >= 0;
-
     if (s->contact != CONTACT_CONNECTED || !heap_has(&s->contact_timer))
         return;
     /* The ordinary timeout will decide at least as soon. */
     if (s->contact_timer.at_ms <= node_now(g).mono_ms + PROBE_DELAY_MS + PROBE_TIMEOUT_MS)
         return;
-    if (!is_known_older_edge)
-        set_contact(g, s, CONTACT_PROBE_DUE, PROBE_DELAY_MS);
+    set_contact(g, s, CONTACT_PROBE_DUE, PROBE_DELAY_MS);
 }
 
 void stream_review_by(struct global *g, struct stream *s, int64_t mono_ms)

@@ -336,9 +336,35 @@ bool stream_set_standby(struct stream *s, bool has_steps, struct str url)
     return true;
 }
 
+void edge_report_write(struct json_writer *w, struct edge_report r)
+{
+    JSON_PUT(w, KV("protocol", r.protocol));
+    json_put_flag(w, "short_lease", r.short_lease);
+    json_put_flag(w, "snapshots", r.snapshots);
+}
+
+struct edge_report edge_report_read(const struct json_view *o, unsigned protocol)
+{
+    struct edge_report r = {.protocol = protocol};
+
+    (void)!JSON_GET(o, NULL, INTO("short_lease", &r.short_lease), INTO("snapshots", &r.snapshots),
+                    INTO("protocol", &r.protocol));
+    return r;
+}
+
+bool stream_set_report(struct stream *s, struct edge_report r)
+{
+    bool changed = r.protocol != s->reported.protocol ||
+                   r.short_lease != s->reported.short_lease || r.snapshots != s->reported.snapshots;
+
+    s->reported = r;
+    return changed;
+}
+
 void stream_put(struct stream *s, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
+    struct edge_report stored = s->reported;
     struct json_writer w;
 
     json_begin(&w, &b);
@@ -349,7 +375,8 @@ void stream_put(struct stream *s, struct out *out)
         json_put_bool(&w, "standby", false);
     json_put_nonempty(&w, "standby_url", str_from(s->standby_url));
     /* Short leases depend on the edge's configuration, which may change while this node is down. */
-    capabilities_write(&w, s->capabilities & ~CAN_SHORT_LEASE);
+    stored.short_lease = false;
+    edge_report_write(&w, stored);
     out_put(out, GLOBAL_ROW_STREAM, str_from(s->uuid), json_end(&w));
 }
 
@@ -431,7 +458,7 @@ static bool restore_stream(struct global *g, struct str uuid, const struct json_
     s->at = s->stored = at;
     s->silent = silent;
     s->contact = silent ? CONTACT_LOST : CONTACT_CONNECTED;
-    s->capabilities = capabilities_read(o);
+    s->reported = edge_report_read(o, 0);
     (void)stream_set_standby(s, standby, url);
     s->silence_order = silence_order;
     if (silence_order > node_modules(g)->streams->silences)

@@ -16,7 +16,6 @@
 #include "common/core/config/config_hashes.h"
 #include "common/core/engine/engine.h"
 #include "common/core/escalation/stream_cursor_snapshot.h"
-#include "common/core/model/capabilities.h"
 #include "global/core/cluster/sites/hubs.h"
 
 struct global;
@@ -97,6 +96,13 @@ struct site {
     struct contact_alarm alarm;
 };
 
+/* What an edge reports about itself in its heartbeats. */
+struct edge_report {
+    unsigned protocol; /* 0 if it is not known yet. */
+    bool short_lease;  /* Fast failover is enabled. This member is not stored in the database. */
+    bool snapshots;    /* The edge shares its local alerts and silences. */
+};
+
 struct stream {
     char uuid[STREAM_UUID_MAX + 1];
     struct site *site;
@@ -127,10 +133,10 @@ struct stream {
     int64_t direct_mono_ms; /* Time of the last request to this node, or 0. */
     /* When the stream became live after being silent. Reset to 0 when it has caught up. */
     int64_t reconnected_mono_ms;
-    bool silent;           /* No request has arrived for silent_after. Stored in the database. */
-    unsigned capabilities; /* As reported in the edge's last heartbeat. Stored in the database. */
+    bool silent; /* No request has arrived for silent_after. Stored in the database. */
+    struct edge_report reported;
     /* The address of the edge's web interface, or "" if it is unknown or the edge has no standby
-     * steps. Both fields are stored in the database. Older edges report neither. */
+     * steps. Both fields are stored in the database. */
     char standby_url[STREAM_URL_MAX + 1];
     bool lacks_standby;
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
@@ -191,12 +197,6 @@ struct stream {
     /* The ID of a probe that the next response to a long poll asks for, or 0. */
     uint64_t probe_request;
     int64_t probe_asked_mono_ms; /* When a probe was last requested. */
-    /* The edge lists the kinds of directives that it supports. Such an edge also returns this
-     * node's earlier mirrors before it polls for new ones. */
-    bool names_kinds;
-    /* After the directive epoch changes, the polls of older edges are held until this time, so that
-     * these edges can first return this node's earlier mirrors. */
-    int64_t hold_polls_until_mono_ms;
 
     struct edge_hub_sites hub;
     struct edge_snapshot *snapshot; /* Owned. NULL unless the edge has sent one. */
@@ -301,3 +301,9 @@ void stream_poll_end(struct global *g, struct stream *s);
 struct stream *stream_poll_first_due(const struct global *g);
 /* Returns the earliest monotonic deadline of any stream's silence timer, duty term or long poll. */
 int64_t streams_next_ms(const struct global *g);
+
+void edge_report_write(struct json_writer *w, struct edge_report r);
+/* `protocol` is the default for a missing number. */
+struct edge_report edge_report_read(const struct json_view *o, unsigned protocol);
+/* Returns whether the report has changed. */
+bool stream_set_report(struct stream *s, struct edge_report r);

@@ -19,8 +19,8 @@ void answer_note_node(struct answer *t, const char *title, const char *site, str
     (void)!JSON_GET(report, NULL, INTO("version", &version), INTO("expires_ms", &expires_ms));
     json_put_str(&t->w, "version", version);
     t->expires_ms = min_i64(t->expires_ms, expires_ms);
-    if (report != NULL && !answer_note_receivers(t, site, name, report))
-        t->partial_name = title;
+    if (report != NULL)
+        answer_note_receivers(t, site, name, report);
     answer_note_passwords(t, site, name, report);
     if (report == NULL) {
         t->unchecked_name = t->unchecked++ == 0 ? title : t->unchecked_name;
@@ -48,12 +48,7 @@ static const char *explain_missing_node(struct answer *t, struct str node)
                      error.n > 0 ? " The edges report: " : "", error.p);
         return "down";
     }
-    if (!node_status_supports(g, node, CAN_PROBE))
-        findings_add(&t->f, CHECK_NODES, CHECK_UNKNOWN,
-                     "Upgrade the node. If it has just started, check again.",
-                     "Global node %s has not reported that its release supports this check.",
-                     node.p);
-    else if (!global_cluster_enabled(g))
+    if (!global_cluster_enabled(g))
         findings_add(
             &t->f, CHECK_NODES, CHECK_UNKNOWN,
             "Set --cluster.peer on the global nodes, or check each node with --global.url.",
@@ -112,12 +107,6 @@ static bool needs_all(enum check c)
            c != CHECK_PATHS && c != CHECK_PROBE;
 }
 
-/* Returns whether an older release skips a part of the check. */
-static bool needs_current_release(enum check c)
-{
-    return c == CHECK_SENDERS || c == CHECK_SECRETS || c == CHECK_STORAGE || c == CHECK_SILENCES;
-}
-
 static enum check_state write_checks(struct answer *t)
 {
     static const char *const titles[CHECKS] = {
@@ -139,9 +128,6 @@ static enum check_state write_checks(struct answer *t)
             state = CHECK_UNKNOWN;
             summary = arena_fmt(t->a, "not checked on %s%s", t->unchecked_name,
                                 short_list_suffix(t->a, t->unchecked, 1));
-        } else if (needs_current_release(c) && t->partial_name != NULL) {
-            state = CHECK_UNKNOWN;
-            summary = arena_fmt(t->a, "not fully checked on %s", t->partial_name);
         }
         worst = state > worst ? state : worst;
         JSON_OBJECT(&t->w, KV("name", check_name(c)), KV("title", titles[c]),

@@ -9,9 +9,8 @@ struct json_view;
 /* How an edge responded to a global node, from worst to best. Reports contain these numbers. */
 enum edge_contact {
     EDGE_DOWN,
-    EDGE_SLOW,  /* The edge is in contact, but its probe did not arrive in time. */
-    EDGE_OLDER, /* The edge is in contact, but its release has no probes. */
-    EDGE_PROBED
+    EDGE_SLOW, /* The edge is in contact, but its probe did not arrive in time. */
+    EDGE_PROBED = 3
 };
 
 struct status_reports {

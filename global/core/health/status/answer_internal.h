@@ -41,7 +41,6 @@ struct answer {
     int64_t expires_ms;
     size_t unchecked; /* The number of nodes and edges that have not reported. */
     const char *unchecked_name;
-    const char *partial_name; /* A node whose release lacks some of the checks, or NULL. */
 };
 
 /* Records the version and the receivers of a node or an edge, and writes its version. `title` is,
@@ -49,8 +48,7 @@ struct answer {
  */
 void answer_note_node(struct answer *t, const char *title, const char *site, struct str name,
                       const struct json_view *report);
-/* Returns false if the report does not list the node's receivers. */
-bool answer_note_receivers(struct answer *t, const char *site, struct str node,
+void answer_note_receivers(struct answer *t, const char *site, struct str node,
                            const struct json_view *report);
 /* Compares the secret files of all recorded receivers, and writes the array "receivers". */
 void answer_check_receivers(struct answer *t);

@@ -13,16 +13,15 @@ struct receiver_copy {
     struct receiver_report r;
 };
 
-bool answer_note_receivers(struct answer *t, const char *site, struct str node,
+void answer_note_receivers(struct answer *t, const char *site, struct str node,
                            const struct json_view *report)
 {
     struct receiver_reports all = {.n = 0};
-    bool found = receiver_reports_read(&all, report);
 
+    (void)receiver_reports_read(&all, report);
     VEC_EACH (&all, const struct receiver_report, r)
         *VEC_PUSH(&t->receivers) = (struct receiver_copy){site, node, all.key_id, *r};
     VEC_CLEAR(&all);
-    return found;
 }
 
 static int by_receiver(const struct receiver_copy *a, const struct receiver_copy *b)

@@ -23,7 +23,7 @@ struct sighting {
 struct group {
     const char *name, *pager;
     struct str holder; /* The paging node according to the edges, or "". */
-    size_t edges, down, older, no_alerts, monitored;
+    size_t edges, down, no_alerts, monitored;
     int64_t latency_ms; /* The slowest probe that reached the paging node, or -1. */
 };
 
@@ -167,10 +167,6 @@ static void check_edge(struct answer *t, const struct sighting *s, const struct 
         findings_add(&t->f, CHECK_PROBE, CHECK_WARNING,
                      "Check the latency of the edge's disk and network.",
                      "Edge %s is connected, but its probe did not arrive within 2s.", id);
-    else if (s->contact == EDGE_OLDER)
-        findings_add(&t->f, CHECK_VERSIONS, CHECK_UNKNOWN,
-                     "Upgrade the edge. If it has just connected, check again.",
-                     "Edge %s has not reported that its release supports this check.", id);
     if (s->contact != EDGE_DOWN)
         check_links(t, name, s, end);
     if (JSON_GET(s->probe, NULL, INTO("peers_missing", &missing)) == 0 && missing > p->down)
@@ -223,7 +219,7 @@ static void check_paging(struct answer *t, const struct group *p, const struct s
                      "Wait 40 seconds for a failover or a start to finish. If that does not help, "
                      "see the logs of the site's edges.",
                      "No global node has paging duty for site %s.", p->name);
-    } else if (p->latency_ms < 0 && p->down + p->older < p->edges) {
+    } else if (p->latency_ms < 0 && p->down < p->edges) {
         findings_add(&t->f, CHECK_PROBE, CHECK_CRITICAL,
                      "Check the disks and the network of that node and of the site's edges.",
                      "No probe from site %s was completed at its paging node %s.", p->name,
@@ -309,7 +305,6 @@ static void check_group(struct answer *t, const struct sighting *first, const st
         if (s == first || !str_eq(s->name, s[-1].name)) {
             p.edges++;
             p.down += s->contact == EDGE_DOWN;
-            p.older += s->contact == EDGE_OLDER;
             p.no_alerts += s->no_alerts;
             p.monitored += s->monitors > 0;
         }

@@ -89,8 +89,7 @@ static void ask_edges(struct global *g, struct self_check *t)
     t->id = xxh64(node_context(g)->boot, sizeof(node_context(g)->boot), t->id) | 1;
     t->began_mono_ms = node_now(g).mono_ms;
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if (!(s->capabilities & CAN_PROBE) || !stream_live(s) || !stream_is_direct(s) ||
-            stream_is_replaced(s))
+        if (!stream_live(s) || !stream_is_direct(s) || stream_is_replaced(s))
             continue;
         t->awaited++;
         s->probe_request = t->id;
@@ -340,8 +339,6 @@ static void write_edge(const struct global *g, const struct stream *s, struct js
 
     if (p != NULL)
         contact = EDGE_PROBED;
-    else if (!(s->capabilities & CAN_PROBE) && is_heard && stream_is_direct(s))
-        contact = EDGE_OLDER;
     else if (s->direct_mono_ms > t->began_mono_ms ||
              (s->direct_mono_ms == t->began_mono_ms && s->poll_request != 0))
         contact = EDGE_SLOW;

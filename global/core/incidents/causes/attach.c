@@ -96,8 +96,6 @@ static void record_reference(struct global *g, const struct attach_request *r, s
     str_copy(d.name, sizeof(d.name), incident_id(r->cause));
     str_copy(d.text, sizeof(d.text), short_title(r->cause, out_arena(out)));
     memcpy(d.acks, snooze->id, ACTION_ACK_ID_N);
-    /* A node of release 0.7.0 ends the listed answers when it releases the attachment. */
-    action_add_known_answers(i, &d, attachment_answers_of(g, i, r->cause).old);
     (void)action_record(g, i, &d, out);
 }
 
@@ -119,8 +117,6 @@ int attach_symptom(struct global *g, const struct attach_request *r, struct inci
         return err_set(err, -EINVAL, "the incident %s", obstacle);
     if (viewed.n > 0 && !viewed_has_any(g, i, viewed))
         return err_set(err, -EINVAL, "the incident's alerts have changed since they were listed");
-    if (incident_check_snooze_support(g, i, err) < 0)
-        return err->code;
     snooze = incident_add_answer(g, i, &answer, out);
     if (snooze == NULL)
         return err_set(err, -ENOSPC, "the incident has too many acknowledgements");

@@ -6,7 +6,6 @@
 #include "common/core/escalation/snooze.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/replication/node_status.h"
-#include "global/core/cluster/replication/snooze_support.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/incidents/firings/ack_coverage.h"
@@ -264,27 +263,4 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
         }
     }
     acks_answer_later(g, request_id, open, open_n, user, &counts, answer);
-}
-
-/* The edges do not matter for a system incident, because they never page for one. */
-int incident_check_snooze_support(const struct global *g, const struct incident *i, struct err *err)
-{
-    struct str node = node_lacking(g, CAN_SNOOZE);
-
-    if (node.n > 0)
-        return err_set(err, -ENOTSUP,
-                       "global node " STR_FMT " has not reported that it supports snoozing; "
-                       "upgrade that node, or acknowledge the incident instead",
-                       STR_ARG(node));
-    for (size_t n = 0; i->system == NULL && n < i->sites.n; n++) {
-        const struct site *site = site_find(g, str_from(i->sites.v[n]));
-        const struct stream *s = site != NULL ? snooze_unsupported_edge(site) : NULL;
-
-        if (s != NULL)
-            return err_set(err, -ENOTSUP,
-                           "edge %s at %s has not reported that it supports snoozing; upgrade that "
-                           "edge, or acknowledge the incident instead",
-                           s->node, site->name);
-    }
-    return 0;
 }

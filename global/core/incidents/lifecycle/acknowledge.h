@@ -39,8 +39,7 @@ void digest_acknowledge(struct global *g, const struct digest_members *members, 
                         struct str comment, uint64_t request_id, acks_answer_fn answer,
                         struct out *out);
 
-/* Acknowledges the firings in the scope. If `snooze_ms` is not 0, call
- * incident_check_snooze_support first. */
+/* Acknowledges the firings in the scope. `snooze_ms` is 0 for a plain ack. */
 void incident_answer(struct global *g, struct incident *i, struct str user, struct str comment,
                      int64_t snooze_ms, struct answer_scope scope, struct out *out);
 
@@ -54,6 +53,3 @@ struct new_answer {
 /* Works like incident_answer. Returns the recorded answer, or NULL if the list has rejected it. */
 const struct ack *incident_add_answer(struct global *g, struct incident *i,
                                       const struct new_answer *answer, struct out *out);
-/* Fails if a node that may page for the incident would treat a snooze as a plain ack. */
-MUST_CHECK int incident_check_snooze_support(const struct global *g, const struct incident *i,
-                                             struct err *err);

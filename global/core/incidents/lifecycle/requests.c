@@ -90,37 +90,14 @@ static bool are_only_for(struct planned_pages pages, const char *user)
     return pages.n > 0;
 }
 
-/* Returns the feature that a node without CAN_OUTRANK lacks for this request, or NULL. */
-static const char *required_feature(const struct global *g, const struct incident *i,
-                                    const struct incident_action *d, bool is_after_last_step)
-{
-    if (d->urgent)
-        return "raising the urgency";
-    if (is_after_last_step)
-        return "escalating after the last step";
-    if (incident_suppressed(g, i) || (incident_is_deferred(g, i) && d->name[0] == '\0'))
-        return "requests for suppressed incidents";
-    return NULL;
-}
-
 int request_check(const struct global *g, const struct incident *i, struct incident_action *d,
                   struct err *err)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct planned_pages pages;
-    struct str old_node = node_lacking(g, CAN_OUTRANK);
-    bool has_ended =
-        action_is(d, ACTION_ESCALATED) && !decision_successor(g, i).exists && !incident_has_ack(i);
-    const char *feature;
 
     if (i->facts.resolved)
         return err_set(err, -EINVAL, "the incident is already resolved");
-    feature = old_node.n > 0 ? required_feature(g, i, d, has_ended) : NULL;
-    if (feature != NULL)
-        return err_set(err, -ENOTSUP,
-                       "global node " STR_FMT " has not reported that it supports %s; upgrade that "
-                       "node, or create a manual incident instead",
-                       STR_ARG(old_node), feature);
     pages = first_pages(g, i, d, a);
     set_recipients(d, pages);
     if (action_is(d, ACTION_ESCALATED) && !d->urgent && are_only_for(pages, d->by))
@@ -177,7 +154,7 @@ static void prepare_request(const struct global *g, const struct incident *i,
     /* The policy sends the pages for an escalation and for a new team. */
     d->n =
         action_is(d, ACTION_RESPONDER) || action_target(d) == NAMES_USER ? next_number(g, d->n) : 0;
-    action_add_known_answers(i, d, 0);
+    action_add_known_answers(i, d);
 }
 
 void request_apply(struct global *g, struct incident *i, struct incident_action *d, struct out *out)

@@ -15,19 +15,6 @@
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/incidents/record/page_gate.h"
 
-/* An older release keeps the incident open, and the nodes must agree on its generation. */
-static bool has_older_peer(const struct global *g)
-{
-    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
-        struct str name = node_config(g)->nodes[n].name;
-
-        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
-            !node_status_supports(g, name, CAN_LEAVE_SUPPRESSED))
-            return true;
-    }
-    return false;
-}
-
 static void set_aside(const struct global *g, struct report *report)
 {
     standing_set(g, report, STANDING_BYSTANDER);
@@ -80,7 +67,7 @@ void suppressed_resolve_after(struct global *g, const struct report *report, str
 {
     struct incident *i = report->incident;
 
-    if (report_is_bystander(report) || !may_resolve(i) || has_older_peer(g))
+    if (report_is_bystander(report) || !may_resolve(i))
         return;
     if (ends_follow_resolve(i, report)) /* Another node has reopened the incident since. */
         return;
@@ -124,7 +111,7 @@ bool suppressed_stays_aside(const struct global *g, const struct incident *i,
 {
     REQUIRE(node_violations(g), i->facts.resolved);
 
-    if (!standing_is_suppressed(report) || !has_concerned_anyone(i) || has_older_peer(g))
+    if (!standing_is_suppressed(report) || !has_concerned_anyone(i))
         return false;
     /* M10: the firing has paged at another node before it was suppressed. */
     if (is_open_at_peer(g, i) && incident_has_paged_or_acked(i, report))

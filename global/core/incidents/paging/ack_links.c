@@ -35,7 +35,7 @@ struct str link_url(const struct global *g, const char *view, struct str id,
         return STR_EMPTY;
     if (to != NULL)
         key = ack_link_key(a, node_config(g)->secret, id, to->user.name, node_now(g));
-    if (names_message && node_lacking(g, CAN_MESSAGE_LINKS).n == 0)
+    if (names_message)
         key = ack_link_name_message(a, key, node_now(g).wall_ms);
     return arena_fmt(a, STR_FMT "/#/%s/" STR_FMT "%s" STR_FMT, STR_ARG(link_base(g)), view,
                      STR_ARG(id), key.n > 0 ? "?key=" : "", STR_ARG(key));

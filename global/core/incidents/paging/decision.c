@@ -235,7 +235,6 @@ const struct decide_input *decision_input(struct gathered *ret, const struct glo
         .step_known_ms = i->step_received_mono_ms,
         .request_offset_ms = incident_request_offset_ms(g, i),
         .run_has_finished = i->terminal != NULL,
-        .requests_are_ordered = i->facts.actions.n > 0 && node_lacking(g, CAN_OUTRANK).n == 0,
         .firings = {.is_resolved = i->facts.resolved,
                     .is_suppressed =
                         scope != INPUT_POLICY && !i->facts.resolved && incident_suppressed(g, i),

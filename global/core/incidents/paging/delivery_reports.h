@@ -13,7 +13,6 @@ struct undelivered {
     char target[257], reason[65]; /* Target and reason of the step page. */
     char page[33];                /* The page's deduplication key. */
     char why[161];
-    bool rang; /* The call was placed. Only older releases read this field. */
     bool busy;
 };
 

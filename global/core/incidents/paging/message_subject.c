@@ -345,17 +345,8 @@ struct str incident_shown_title(const struct incident *i, struct arena *a)
                              alerts_detail(a, alerts, n, incident_detail(i, a)));
 }
 
-static struct str attachment_text(const struct global *g, const struct incident_action *d,
-                                  struct arena *a)
+static struct str attachment_text(const struct incident_action *d, struct arena *a)
 {
-    struct str older = node_lacking(g, CAN_KEEP_ATTACHED);
-
-    if (older.n > 0)
-        return arena_fmt(a,
-                         "Global node " STR_FMT
-                         " runs an older release, which ends the attachment to %s. Attach the "
-                         "incident again so that it pages if it outlasts that cause.",
-                         STR_ARG(older), d->text);
     return arena_fmt(
         a, "The incident stays attached to %s, so it pages again if it outlasts that cause.",
         d->text);
@@ -369,7 +360,7 @@ struct str incident_unanswered_text(const struct global *g, const struct inciden
     struct str attached = STR_EMPTY;
 
     if (d != NULL && !i->facts.resolved)
-        attached = attachment_text(g, d, a);
+        attached = attachment_text(d, a);
     if (i->facts.shared.new_alerts.n == 0)
         return attached;
     return sentences_join(unanswered_text(message_subject_of(g, i, &notice, a).unanswered, a),

@@ -157,7 +157,6 @@ static const struct notice *build_notice(const struct global *g, const struct in
 
     page->url = link_url(g, "incidents", incident_id(i), person,
                          page->event == NOTICE_PAGE || page->event == NOTICE_REOPENED, a);
-    page->url_may_be_older = node_lacking(g, CAN_LINK_PAGE).n > 0;
     page->stores_keys = node_config(g)->secret.n > 0;
     set_time_zone(g, person, page, a);
     if (snooze != NULL) {
@@ -445,7 +444,6 @@ const struct notice *digest_for_target(const struct global *g, struct digest_ent
         return ret;
     }
     page->url = link_url(g, "digests", page->incident, person, true, a);
-    page->url_may_be_older = node_lacking(g, CAN_LINK_PAGE).n > 0;
     page->ack_url = arena_fmt(a, "%s/api/v1/digests/" STR_FMT "/ack", node_context(g)->external_url,
                               STR_ARG(page->incident));
     return ret;

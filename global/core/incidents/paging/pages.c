@@ -172,8 +172,7 @@ static void page_key(const struct global *g, const struct incident *i,
                   step_page->target, step_page->reason.text, integration);
 
     /* Partitioned nodes can use the same round number in different runs. */
-    if (i->facts.shared.at.run > 0 && node_config(g)->nodes_n > 1 &&
-        node_lacking(g, CAN_OUTRANK).n == 0)
+    if (i->facts.shared.at.run > 0 && node_config(g)->nodes_n > 1)
         name = arena_fmt(a, STR_FMT "|%u", STR_ARG(name), i->facts.shared.at.run);
     sha256_hex(name.p, name.n, hex);
     memcpy(ret, hex, DEDUP_KEY_N);

@@ -42,7 +42,6 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct undelivered, "reason", reason),
     JSON_FIELD(struct undelivered, "page", page),
     JSON_FIELD(struct undelivered, "why", why, .optional = true),
-    JSON_FIELD(struct undelivered, "rang", rang, .optional = true),
     JSON_FIELD(struct undelivered, "busy", busy, .optional = true),
 };
 
@@ -151,7 +150,7 @@ static void merge_undelivered(struct global *g, const struct json_view *list, bo
                               bool apply, struct out *out)
 {
     JSON_VIEW_EACH (list, it) {
-        struct undelivered u = {.rang = false};
+        struct undelivered u = {};
 
         if (!json_view_is(it, JSON_OBJECT) || JSON_GET_FIELDS(it, fields, &u, NULL) < 0 ||
             !add_hash(&state_of(g)->pages, hash_of(u.page)))

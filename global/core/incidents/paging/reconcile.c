@@ -197,13 +197,6 @@ int64_t incident_backlog_mono(const struct global *g, const struct incident *i)
     return 0;
 }
 
-/* Returns whether the paging node runs an older release, which would never end a snooze. */
-static bool ignores_snoozes(const struct global *g, struct str winner)
-{
-    return winner.n > 0 && !str_eq_c(winner, node_name(g)) &&
-           !node_status_supports(g, winner, CAN_SNOOZE);
-}
-
 /* Returns whether another node is preferred and still has time to claim the step. */
 static bool must_wait(const struct global *g, const struct incident *i, enum pager who,
                       struct str winner)
@@ -237,15 +230,6 @@ static bool page_unnamed_firings(struct global *g, struct incident *i, struct ou
     return incident_record(g, i, &facts, out);
 }
 
-/* R6: an answer ends on time even during a suppression, or if the paging node cannot end it. */
-static bool may_end_answers(const struct global *g, const struct incident *i, enum pager who,
-                            struct str winner)
-{
-    if (who != PAGER_NONE || has_duty_while_suppressed(g, i))
-        return true;
-    return ack_current_snooze(i) != NULL && ignores_snoozes(g, winner);
-}
-
 /* Returns whether this node may claim a step now, and stores that step in *ret. If it returns
  * false, the incident is checked again when the obstacle may be gone.
  *
@@ -260,7 +244,8 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         reconcile_schedule(g, i);
         return false;
     }
-    if (may_end_answers(g, i, who, winner) && end_expired_answers(g, i, out))
+    /* R6: an answer ends on time even during a suppression. */
+    if ((who != PAGER_NONE || has_duty_while_suppressed(g, i)) && end_expired_answers(g, i, out))
         return false;
     if (who != PAGER_NONE && page_unnamed_firings(g, i, out))
         return false;

@@ -291,13 +291,12 @@ void actions_metrics(const struct global *g, struct metrics *m)
                         state_of(g)->counts[k]);
 }
 
-void action_add_known_answers(const struct incident *i, struct incident_action *d, uint64_t except)
+void action_add_known_answers(const struct incident *i, struct incident_action *d)
 {
     size_t at = strlen(d->acks);
 
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (a->revoked || (except & ack_bit(&i->facts.shared.acks, a)) != 0 ||
-            strlen(a->id) < ACTION_ACK_ID_N || at + ACTION_ACK_ID_N >= sizeof(d->acks) ||
+        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N || at + ACTION_ACK_ID_N >= sizeof(d->acks) ||
             request_knew_answer(d, a))
             continue;
         memcpy(d->acks + at, a->id, ACTION_ACK_ID_N);

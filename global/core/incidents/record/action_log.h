@@ -37,8 +37,8 @@ uint64_t actions_next_number(struct global *g);
 bool action_record(struct global *g, struct incident *i, struct incident_action *d,
                    struct out *out);
 
-/* Appends the incident's active answers to `d->acks`, without the set `except` (see ack_bit). */
-void action_add_known_answers(const struct incident *i, struct incident_action *d, uint64_t except);
+/* Appends the incident's active answers to `d->acks`. */
+void action_add_known_answers(const struct incident *i, struct incident_action *d);
 /* Copies the incident's current escalation position to the action. */
 void action_set_position(const struct incident *i, struct incident_action *d);
 /* Returns the timeline entry that describes the action. */

@@ -7,6 +7,7 @@
 #include "common/core/mute/silence_row.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/previous_release.h"
 #include "global/core/cluster/node/pending_writes.h"
 #include "global/core/cluster/replication/file_hashes.h"
 #include "global/core/cluster/replication/mirror_kind.h"
@@ -121,7 +122,7 @@ static void publish(struct global *g, const struct silence *s, struct out *out)
     json_begin(&w, &b);
     silence_row_write(&w, s);
     edge_matchers_write(&state_of(g)->edges, s->id, &w);
-    json_put_bool(&w, "scoped", true);
+    previous_release_put_silence_flags(&w);
     if (silence_state(s, node_now(g)) == SILENCE_EXPIRED)
         JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", s->ends_wall_ms));
     mirror_publish(g, &silence_mirror_kind, s->id, json_end(&w), out);
@@ -143,8 +144,8 @@ static const struct silence *replace(struct global *g, const struct silence *wit
     return s;
 }
 
-/* Adds a team record to a silence that needs one. A silence without a record was either created for
- * all teams or by an older version of tocsin. If its author may have gained teams since then, the
+/* Adds a team record to a silence that needs one. A silence without a record was created for all
+ * teams, or before teams had permissions. If its author may have gained teams since then, the
  * silence is set to cover no team, because an extra page is better than a missed one. */
 static void add_team_record(struct global *g, struct str id, struct out *out)
 {
@@ -171,16 +172,6 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
     next.updated_wall_us++;
     (void)edge_matchers_compile(&state_of(g)->edges, node_config(g), &next);
     (void)replace(g, &next, out);
-}
-
-/* Returns whether the node that wrote the mirror supports team records (see silence_teams.h). */
-static bool is_scoped(struct str body, struct arena *a)
-{
-    const struct json_view *o = NULL;
-    bool scoped = false;
-
-    return json_view_parse_object(body, a, &o, NULL) == 0 &&
-           JSON_GET(o, NULL, INTO("scoped", &scoped)) == 0 && scoped;
 }
 
 static bool has_paging_duty(const struct global *g)
@@ -217,15 +208,8 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     switch (silence_set_merge(t->set, &s, node_now(g), &err)) {
     case SILENCE_MERGED:
         edge_matchers_read(&t->edges, s.id, u->body);
-        /* During the replay at startup, start() adds the team records after all versions have been
-         * merged. */
-        if (!u->replayed && !is_scoped(u->body, out_arena(out))) {
-            add_team_record(g, u->id, out);
-            /* An older node may have sent the edges matcher sets that cover too many teams. */
-            queue_compile(t, u->id);
-        } else if (!u->replayed && has_paging_duty(g)) { /* The origin may not reach every edge. */
+        if (!u->replayed && has_paging_duty(g)) /* The origin may not reach every edge. */
             publish(g, silence_set_find_stored(t->set, u->id), out);
-        }
         if (!u->replayed)
             keep_tombstone(g, u->id, out);
         return MERGE_CHANGED;
@@ -471,8 +455,7 @@ static void queue_missed_recurrences(struct global *g, struct out *out)
     }
 }
 
-/* Adds what the silences of older releases lack. */
-static void upgrade_silences(struct global *g, struct out *out)
+static void complete_restored_silences(struct global *g, struct out *out)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
@@ -495,7 +478,7 @@ static void start(struct global *g, struct out *out)
 
     rand_seed(&t->rand, xxh64(node_context(g)->boot, sizeof(node_context(g)->boot),
                               str_hash(str_from(node_name(g)))));
-    upgrade_silences(g, out);
+    complete_restored_silences(g, out);
     silence_set_watch(t->set, collect_id, &t->changed);
     for (struct report *a = report_first(g); a != NULL; a = report_next(a))
         (void)global_silences_apply(g, a);

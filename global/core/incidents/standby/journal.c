@@ -4,10 +4,10 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
 #include "global/core/cluster/node/node.h"
+#include "global/core/cluster/node/previous_release.h"
 #include "global/core/cluster/replication/mirror_codec.h"
 #include "global/core/cluster/replication/mirrors.h"
 #include "global/core/cluster/replication/node_status.h"
-#include "global/core/cluster/replication/snooze_support.h"
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
 #include "global/core/incidents/record/ack_list.h"
@@ -273,10 +273,7 @@ void standby_write_key(const struct global *g, const struct site *site, struct j
     char text[sizeof("site key ") + IDENTITY_NAME_MAX], key[MIRROR_MAC_HEX + 1];
 
     json_put_i64(w, "reopen_window_ms", node_config(g)->reopen_window_ms);
-    if (node_lacking(g, CAN_SNOOZE).n == 0 && snooze_unsupported_edge(site) == NULL)
-        json_put_bool(w, "snooze", true);
-    if (edge_lacking(site, CAN_MESSAGE_LINKS) == NULL)
-        json_put_bool(w, "message_links", true);
+    previous_release_put_site_flags(w);
     if (node_config(g)->secret.n == 0)
         return;
     (void)snprintf(text, sizeof(text), "site key %s", site->name);

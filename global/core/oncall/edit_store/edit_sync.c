@@ -333,17 +333,6 @@ bool edit_sync_has_stored(const struct global *g, struct str node, uint64_t sequ
     return p != NULL && p->confirmed >= sequence;
 }
 
-struct str edit_sync_older_node(const struct global *g, enum capability feature)
-{
-    for (size_t i = 0; i < node_config(g)->nodes_n; i++) {
-        struct str name = node_config(g)->nodes[i].name;
-
-        if (node_status_lacks(g, name, feature))
-            return name;
-    }
-    return STR_EMPTY;
-}
-
 void edit_sync_metrics(const struct global *g, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_global_edits_synchronized",

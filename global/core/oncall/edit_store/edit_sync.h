@@ -5,7 +5,6 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/model/capabilities.h"
 
 /* This row exists once the database has been synchronized. */
 #define EDIT_SYNC_ROW "edits-synchronized"
@@ -37,6 +36,4 @@ int64_t edits_settled_mono_ms(const struct global *g);
 
 /* Returns whether another node has stored this node's table up to the sequence number. */
 bool edit_sync_has_stored(const struct global *g, struct str node, uint64_t sequence);
-/* Returns the name of a configured node whose release lacks the feature, or "". */
-struct str edit_sync_older_node(const struct global *g, enum capability feature);
 void edit_sync_metrics(const struct global *g, struct metrics *m);

@@ -19,20 +19,8 @@
 
 #define REJECT(status, err, ...) ((void)err_set((err), -EINVAL, __VA_ARGS__), (status))
 
-static enum capability feature_for(struct edit_key key)
-{
-    return key.kind < EDIT_KINDS ? CAN_EDITS : CAN_PEOPLE;
-}
-
 int edit_check_node(const struct global *g, const struct edit_change *change, struct err *err)
 {
-    struct str older = edit_sync_older_node(g, feature_for(change->key));
-
-    /* A reset brings this node closer to the older one, which uses only the files. */
-    if (older.n > 0 && change->value.n > 0)
-        return REJECT(409, err,
-                      "global node " STR_FMT " runs a release that ignores %s; upgrade it first",
-                      STR_ARG(older), change->key.kind < EDIT_KINDS ? "edits" : "such changes");
     if (change->key.kind >= EDIT_KINDS && change->value.n > 0 && edit_table_count(g) >= EDITS_MAX)
         return REJECT(409, err,
                       "too many changes have been saved (maximum %d); make this one in the files",
@@ -85,16 +73,13 @@ int edit_prepare(struct global *g, const struct edit_change *change, struct glob
 struct pending_edit {
     struct pending_write write;
     uint64_t sequence, id;
-    enum capability feature;
     char key[EDIT_KEY_BYTES_MAX + 1];
     char response[]; /* A JSON object with at least one member, or "" to describe the setting. */
 };
 
-/* An older node stores a record of an unknown kind without applying it. */
 static bool is_missing(const struct global *g, const struct pending_edit *p, struct str node)
 {
-    return !str_eq_c(node, node_name(g)) &&
-           (!edit_sync_has_stored(g, node, p->sequence) || node_status_lacks(g, node, p->feature));
+    return !str_eq_c(node, node_name(g)) && !edit_sync_has_stored(g, node, p->sequence);
 }
 
 static enum write_outcome confirmed(struct global *g, struct pending_write *w, bool late,
@@ -107,8 +92,7 @@ static enum write_outcome confirmed(struct global *g, struct pending_write *w, b
 
         if (!is_missing(g, (const struct pending_edit *)w, node))
             continue;
-        if (!late && global_cluster_liveness(g, node) != CLUSTER_NODE_DEAD &&
-            !edit_sync_has_stored(g, node, ((const struct pending_edit *)w)->sequence))
+        if (!late && global_cluster_liveness(g, node) != CLUSTER_NODE_DEAD)
             return WRITE_WAITING;
         outcome = WRITE_IN_TRANSIT;
     }
@@ -166,7 +150,6 @@ void edit_answer_later(struct global *g, struct edit_key key, uint64_t request_i
                                       .until_mono_ms = node_now(g).mono_ms + CONFIRM_MS};
     p->sequence = edit_table_sequence(g);
     p->id = r->id;
-    p->feature = feature_for(key);
     str_copy(p->key, sizeof(p->key), r->key);
     str_copy(p->response, response.n + 1, response);
     pending_write_add(g, &p->write);

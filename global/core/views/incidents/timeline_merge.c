@@ -159,7 +159,7 @@ static void truncate_entries(struct gathered_entries *all)
     remove_dropped(all);
 }
 
-/* ---- Actions recorded by older versions ---- */
+/* ---- Actions without a timeline entry ---- */
 
 static bool has_action(const struct gathered_entries *all, struct str id)
 {
@@ -170,8 +170,8 @@ static bool has_action(const struct gathered_entries *all, struct str id)
     return false;
 }
 
-/* Returns whether the timeline has an entry for the acknowledgement. Entries from older versions
- * have no acknowledgement ID, so they are matched by user. */
+/* Returns whether the timeline has an entry for the acknowledgement. An entry without a key is
+ * matched by user. */
 static bool has_ack(const struct gathered_entries *all, const struct ack *a)
 {
     VEC_EACH (all, const struct gathered_entry, e) {
@@ -183,8 +183,8 @@ static bool has_ack(const struct gathered_entries *all, const struct ack *a)
     return false;
 }
 
-/* Adds entries for actions and acknowledgements that are missing from the timeline. Nodes that run
- * an older version replicate these without replicating their timeline entries. */
+/* Adds entries for actions and acknowledgements that are missing from the timeline. The timeline
+ * is replicated separately, and may be truncated. */
 static void add_missing_actions(const struct incident *i, struct arena *a,
                                 struct gathered_entries *all)
 {

@@ -58,7 +58,7 @@ void snapshots_on_heartbeat(struct global *g, struct stream *s)
 {
     struct stream *edge;
 
-    if ((s->capabilities & CAN_SNAPSHOTS) != 0)
+    if (s->reported.snapshots)
         return;
     TAILQ_FOREACH (edge, &s->site->streams, site_link) {
         if (edge->snapshot == NULL || !stream_same_group(edge, s) ||

@@ -76,8 +76,7 @@ struct sharing_status edge_sharing_status(const struct global *g, const struct s
     enum sharing_state state = SHARING_STALE;
 
     if (snapshot == NULL)
-        return (struct sharing_status){
-            (s->capabilities & CAN_SNAPSHOTS) != 0 ? SHARING_NO_DATA : SHARING_OFF, -1};
+        return (struct sharing_status){s->reported.snapshots ? SHARING_NO_DATA : SHARING_OFF, -1};
     if (snapshot->series == 0)
         return (struct sharing_status){snapshot->over_limit ? SHARING_OVER_LIMIT : SHARING_NO_DATA,
                                        -1};
