@@ -379,7 +379,6 @@ paths:
       <<: *action
       operationId: snoozeIncident
       summary: Acknowledge an incident for a limited time
-      description: The status is 409 unless the global tier has confirmed that all global nodes and all edges of the site support snoozing.
       requestBody: {$ref: "#/components/requestBodies/Snooze"}
   /api/v1/incidents/{id}/note:
     post: &note {<<: *action, operationId: addNote, summary: Add a note to the timeline, requestBody: {$ref: "#/components/requestBodies/Note"}}

@@ -319,8 +319,6 @@ paths:
       <<: *action
       operationId: snoozeIncident
       summary: Acknowledge an incident for a limited time
-      description: >-
-        The status is 409 if a global node, or an edge at one of the incident's sites, has not reported that it supports snoozing.
       security: *login_or_link
       requestBody: {$ref: "#/components/requestBodies/Snooze"}
   /api/v1/incidents/{id}/unack:
@@ -388,8 +386,8 @@ paths:
       summary: Attach incidents to their cause
       description: >-
         Snoozes the listed incidents, sends an update, and acknowledges the cause in the path unless it is already acknowledged. A listed
-        `TocsinOutageAcrossTeams` is only acknowledged. The status is 409 if the incident cannot be
-        a cause, if all listed incidents are skipped, or if a global node has not reported that it supports attaching.
+        `TocsinOutageAcrossTeams` is only acknowledged. The status is 409 if the incident cannot be a cause, or if all listed incidents
+        are skipped.
       requestBody:
         required: true
         content:
@@ -1025,7 +1023,7 @@ paths:
       summary: Edit a setting
       description: >-
         A user can be edited by that user or an admin of the root team, but not with a token. A schedule or a team requires an admin of
-        the owning teams. The status is 409 if the version has changed, or if a global node runs a release without edits.
+        the owning teams. The status is 409 if the version has changed.
       x-permission: view
       requestBody:
         required: true
