@@ -22,7 +22,6 @@ enum edge_row_kind {
     EDGE_ROW_IMPORT = 20,       /* Alertmanager snapshot files that have been imported */
     EDGE_ROW_CLUSTER = 21,      /* marks that this edge had peers although none are configured */
     EDGE_ROW_MONITOR = 22,      /* when each monitored heartbeat was last received */
-    EDGE_ROW_SENDER = 23,       /* written by earlier versions only, and ignored */
     EDGE_ROW_SENDER_ALERT = 24, /* the triggers and resolves of one deduplication key */
     EDGE_ROW_OUTAGE = 25,       /* the last failure of a standby receiver */
     EDGE_ROW_RESOLVE = 26,      /* the last episode of a recently resolved alert */

@@ -100,9 +100,6 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
         return json_reader_get_i64(r, &row->end.wall_ms);
     if (str_eq_c(key, "in_doubt"))
         return json_reader_get_bool(r, &row->end.in_doubt);
-    /* Rows of older releases have no resolved_ms. */
-    if (str_eq_c(key, "ends_at_ms") && row->end.wall_ms == 0)
-        return json_reader_get_i64(r, &row->end.wall_ms);
     if (str_eq_c(key, "labels"))
         return read_labels(r, a, strings);
     return read_chain_member(r, key, &row->chain);

@@ -91,17 +91,7 @@ static bool has_left(const struct decide_input *in, const char *target)
 
 bool step_page_is_outdated(const struct decide_input *in, const struct step_page *page)
 {
-    const struct incident_facts *f = in->facts;
-
-    if (!page->done || step_page_is_requested(page))
-        return false;
-    if (has_left(in, page->target))
-        return true;
-    VEC_EACH (&f->deliveries, const struct delivery, d) {
-        if (!d->outdated && delivery_is_for_step_page(f, d, page))
-            return false;
-    }
-    return round_has_flag(f, f->deliveries.reopened);
+    return page->done && !step_page_is_requested(page) && has_left(in, page->target);
 }
 
 /* Returns whether the page is a reason to give the current step its full delay. */
@@ -148,7 +138,7 @@ static bool round_is_still_reached(const struct decide_input *in)
         if (!has_left(in, d->target))
             return true;
     }
-    if (!round_has_flag(f, f->deliveries.reached) || round_has_flag(f, f->deliveries.reopened))
+    if (!round_has_flag(f, f->deliveries.reached))
         return false;
     /* The flag does not say who was reached, so any recipient who could have set it counts. */
     VEC_EACH (&f->notified, const struct notified_receiver, r) {

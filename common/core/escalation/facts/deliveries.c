@@ -135,14 +135,10 @@ void facts_page_accepted(struct incident_facts *f, const struct page_outcome *pa
 
     f->shared.page_accepted = d.accepted = true;
     (void)notified_add(&f->notified, str_from(page->target), true);
-    if (!expects_report) {
-        if (page->reason.kind == REASON_REQUEST)
-            return;
+    if (expects_report)
+        (void)merge_record(&f->deliveries, &d);
+    else if (page->reason.kind != REASON_REQUEST)
         f->deliveries.reached = this_round(f);
-        if (!round_has_flag(f, f->deliveries.reopened))
-            return;
-    }
-    (void)merge_record(&f->deliveries, &d);
 }
 
 void facts_page_reported(struct incident_facts *f, const struct page_outcome *page,
@@ -248,8 +244,8 @@ bool step_page_reached_nobody(const struct incident_facts *f, const struct step_
             return false;
         any = true;
     }
-    /* If the step page has no record, it was sent under the previous owner or by an older release,
-     * so fall back to all records of the target. */
+    /* If the step page has no record, it was sent under the previous owner, so fall back to all
+     * records of the target. */
     return any || deliveries_target_failed(f, str_from(page->target));
 }
 
@@ -290,7 +286,6 @@ bool deliveries_run_reached(const struct incident_facts *f)
 void deliveries_write(struct json_writer *w, const struct incident_facts *f, bool with_records)
 {
     json_put_flag(w, "reached", round_has_flag(f, f->deliveries.reached));
-    json_put_flag(w, "round_reopened", round_has_flag(f, f->deliveries.reopened));
     if (!with_records || f->deliveries.n == 0)
         return;
     JSON_PUT_STRUCTS(w, "deliveries", fields, f->deliveries.v, f->deliveries.n);
@@ -299,17 +294,9 @@ void deliveries_write(struct json_writer *w, const struct incident_facts *f, boo
 void deliveries_read(const struct json_view *o, struct incident_facts *f)
 {
     const struct json_view *reached = json_view_find(o, STR("reached"));
-    const struct json_view *reopened = json_view_find(o, STR("round_reopened"));
     const struct json_view *list = json_view_find(o, STR("deliveries"));
 
     if (json_view_is(reached, JSON_BOOL) && reached->truth)
-        f->deliveries.reached = this_round(f);
-    if (json_view_is(reopened, JSON_BOOL) && reopened->truth)
-        f->deliveries.reopened = this_round(f);
-    /* A row written by an older release has no delivery information. If its policy has ended,
-     * assume that someone was reached, so that an upgrade does not resume the escalation. */
-    if (list == NULL && json_view_is(json_view_find(o, STR("terminal")), JSON_STRING) &&
-        !deliveries_round_reached(f))
         f->deliveries.reached = this_round(f);
     JSON_VIEW_EACH (list, it) {
         struct delivery d = {.target = NULL};
@@ -334,7 +321,6 @@ bool deliveries_merge(struct incident_facts *f, const struct incident_facts *oth
 {
     bool changed = merge_flag(f, &f->deliveries.reached, other->deliveries.reached);
 
-    changed |= merge_flag(f, &f->deliveries.reopened, other->deliveries.reopened);
     VEC_EACH (&other->deliveries, const struct delivery, d)
         changed |= merge_record(&f->deliveries, d);
     return changed;

@@ -8,9 +8,8 @@
  * so all nodes agree regardless of the order of arrival. Pages to receivers that never send
  * delivery reports need no record, because one flag per round is enough for them.
  *
- * A delivery is outdated if an older release continued its round after the resolved notification,
- * or if its recipient has gone off call. An outdated delivery does not compensate for a later page
- * that fails. */
+ * A delivery is outdated if the resolved notification has followed it, or if its recipient has gone
+ * off call. An outdated delivery does not compensate for a later page that fails. */
 #pragma once
 
 #include "common/core/escalation/facts/step_pages.h"
@@ -49,9 +48,6 @@ struct deliveries {
     /* A receiver that does not report deliveries has accepted a page of the policy in this
      * round. */
     FACT struct round_flag reached;
-    /* The incident fired again in this round after its resolved notification. `reached` is then
-     * outdated, so every later page of the round gets a delivery record. */
-    FACT struct round_flag reopened;
 };
 
 bool round_has_flag(const struct incident_facts *f, struct round_flag flag);

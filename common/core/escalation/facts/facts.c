@@ -103,8 +103,6 @@ unsigned facts_merge(struct incident_facts *f, const struct incident_facts *othe
     changes |= merge_step(f, other, order);
     if (other->shared.owner.n > 0)
         shared_incident_merge_owner(&f->shared, &other->shared);
-    older_import_mirror(f, &other->shared);
-    older_import_run(f, other, order > 0 && other->shared.at.step >= 0);
     VEC_EACH (&other->shared.acks, const struct ack, a)
         changes |= facts_add_answer(f, a, now) ? SHARED_ACKS : 0;
     changes |= shared_incident_merge_progress(&f->shared, &other->shared);

@@ -31,6 +31,5 @@ static inline int facts_step_cmp(const struct incident_facts *a, const struct in
 const char *facts_owner_node(const struct incident_facts *f);
 /* Returns whether the user was paged for the incident, which lets them respond without a role. */
 bool facts_have_paged(const struct incident_facts *f, struct str user);
-/* Returns the number of gaps before a time on the senders' clocks, for the facts of an older
- * release. */
-unsigned older_gaps_before(const struct incident_facts *f, int64_t wall_ms);
+/* Returns the number of gaps before a time on the senders' clocks. */
+unsigned facts_gaps_before(const struct incident_facts *f, int64_t wall_ms);

@@ -12,8 +12,7 @@ static const struct json_field step_page_fields[] = {
     JSON_FIELD(struct step_page, "due_at_ms", due_wall_ms, .optional = true),
     JSON_FIELD(struct step_page, "tried_ms", tried_after_ms, .optional = true),
 };
-/* Fields of a step page that appear only in the mirror. A rejected page is also sent as `done`, so
- * older nodes that ignore `refused` do not retry it. */
+/* Fields of a step page that appear only in the mirror. There, a rejected page is also `done`. */
 static const struct json_field mirror_step_page_fields[] = {
     JSON_FIELD(struct step_page, "refused", failed, .optional = true),
     JSON_FIELD(struct step_page, "unsure", maybe_sent, .optional = true),
@@ -162,21 +161,13 @@ static bool read_pages(const struct json_view *o, struct incident_facts *f, bool
 
 bool facts_read_row(const struct json_view *o, struct incident_facts *f, struct now now)
 {
-    bool flapping = false;
-
     if (!shared_incident_read_row(o, &f->shared) || !read_pages(o, f, true) ||
-        JSON_GET(o, NULL, INTO("resolved", &f->resolved), INTO("flapping", &flapping)) < 0)
+        JSON_GET(o, NULL, INTO("resolved", &f->resolved)) < 0)
         return false;
-    older_import_row(f, flapping);
     if (f->shared.at.step < 0)
         facts_leave_step(f, NULL);
     else
         facts_raise_rounds(f, f->shared.at.round);
-    /* Rows from older versions record the notified receivers only in the step pages. */
-    VEC_EACH (&f->step_pages, const struct step_page, page) {
-        if (!step_page_is_requested(page))
-            (void)notified_add(&f->notified, str_from(page->target), page->done);
-    }
     VEC_EACH (&f->shared.acks, struct ack, a)
         a->at_mono_ms = now.mono_ms - max_i64(0, now.wall_ms - a->at_wall_ms);
     facts_start_spacing(f, now);

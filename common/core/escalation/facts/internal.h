@@ -53,8 +53,3 @@ void sent_pages_read(const struct json_view *list, struct sent_page_list *ret);
 bool sent_pages_merge(struct sent_page_list *l, const struct sent_page_list *incoming);
 void sent_pages_clear(struct sent_page_list *l);
 
-/* ends.c. These functions derive the End facts from the times that older releases have recorded. */
-void older_import_row(struct incident_facts *f, bool flapping);
-void older_import_mirror(struct incident_facts *f, const struct shared_incident *remote);
-void older_import_run(struct incident_facts *f, const struct incident_facts *remote,
-                      bool has_new_step);

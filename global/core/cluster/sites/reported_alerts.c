@@ -465,14 +465,9 @@ static struct str row_key(const struct report *report, char *b, size_t size)
 
 #define REPORT_KEY_SIZE (STREAM_UUID_MAX + 1 + 16 + 1)
 
-/* An older release would never page for a firing alert in a resolved incident. It finds no incident
- * in such a row, and opens one. */
 static void put_incident(struct json_writer *w, const struct report *report)
 {
-    bool is_left =
-        report->holds_open && report_is_bystander(report) && report->suppression.spans_gap;
-
-    json_put_str(w, is_left ? "left_in" : "incident", incident_id_of(report));
+    json_put_str(w, "incident", incident_id_of(report));
     json_put_flag(w, "spans_gap", report->suppression.spans_gap);
     if (report_is_inhibited(report))
         json_put_u64(w, "inhibition", report->suppression.inhibition);
@@ -595,8 +590,7 @@ static bool restore_report(struct global *g, struct stream *s, uint64_t fp,
     if (report_row_read(o, site, a, &state, &limits, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("order", &order),
                  INTO("changed_ms", &changed), INTO("doubted", &doubted),
-                 INTO("released", &released), INTO("incident", &incident),
-                 INTO("left_in", &incident)) < 0 ||
+                 INTO("released", &released), INTO("incident", &incident)) < 0 ||
         report_find(s, fp) != NULL)
         return false;
     /* The site was permitted when the row was stored. */

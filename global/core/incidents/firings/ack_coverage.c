@@ -6,7 +6,7 @@
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
 #include "global/core/incidents/firings/ends.h"
-#include "global/core/incidents/firings/older_releases.h"
+#include "global/core/incidents/firings/inexact_coverage.h"
 #include "global/core/incidents/record/firing_by_site.h"
 #include "global/core/incidents/record/incident.h"
 #include "global/core/incidents/record/incident_table.h"
@@ -55,7 +55,7 @@ static bool covers(const struct global *g, const struct incident *i, const struc
     if (c->has_peers ? report_is_in_set(g, report, &a->firings)
                      : firing_set_has(&a->firings, &c->firing))
         return true;
-    return !a->lists_episodes && older_ack_covers(g, a, report);
+    return !a->lists_episodes && ack_covers_by_hash(g, a, report);
 }
 
 /* Without a snooze, all acks end together, so the first one that covers the alert stands for all.

@@ -11,7 +11,7 @@
 #include "global/core/incidents/firings/ack_coverage.h"
 #include "global/core/incidents/firings/ends.h"
 #include "global/core/incidents/firings/named_firings.h"
-#include "global/core/incidents/firings/older_releases.h"
+#include "global/core/incidents/firings/inexact_coverage.h"
 #include "global/core/incidents/firings/viewed_firings.h"
 #include "global/core/incidents/lifecycle/lifecycle_internal.h"
 #include "global/core/incidents/lifecycle/write_confirmation.h"
@@ -101,7 +101,7 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     else if (late)
         (void)firing_set_merge(&a->firings, &stepped);
     else if (scope.sent_wall_ms != 0)
-        older_message_firings(g, i, scope.sent_wall_ms, scope.rounded_up_ms, &a->firings);
+        firings_begun_by(g, i, scope.sent_wall_ms, scope.rounded_up_ms, &a->firings);
     else if (scope.viewed.n == 0)
         named_add_known(g, i, &a->firings);
     viewed_add(g, i, scope.viewed, &a->firings);
@@ -118,7 +118,7 @@ static void set_coverage(const struct global *g, const struct incident *i, struc
     if (a->run > 0 && shared->new_alerts.n > 0 && !incident_acked(i) &&
         !answers_current_run(g, i, a, scope.message))
         a->run--;
-    older_export_ack(g, i, a);
+    ack_add_rows_and_hashes(g, i, a);
     if (a->snooze_ms > 0 && scope.message == NULL)
         unlist_ended_alerts(g, i, a);
 }

@@ -223,7 +223,7 @@ static void note_new_acks(struct incident *i, const struct incident *remote, uin
             (void)facts_answer_follows(&i->facts, a,
                                        i->system != NULL
                                            ? i->facts.shared.ends.gaps
-                                           : older_gaps_before(&i->facts, a->at_wall_ms));
+                                           : facts_gaps_before(&i->facts, a->at_wall_ms));
         ack_log(i, a, "mirror", out);
     }
 }

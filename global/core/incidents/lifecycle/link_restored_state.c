@@ -6,7 +6,6 @@
 #include "global/core/cluster/sites/reported_alerts.h"
 #include "global/core/config/config.h"
 #include "global/core/incidents/firings/named_firings.h"
-#include "global/core/incidents/firings/older_releases.h"
 #include "global/core/incidents/inhibition/inhibition.h"
 #include "global/core/incidents/lifecycle/lifecycle.h"
 #include "global/core/incidents/lifecycle/lifecycle_internal.h"
@@ -145,7 +144,6 @@ void incident_start(struct global *g, struct out *out)
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
         restore_activity(g, i);
-        older_restore_step(g, i);
         restore_unnamed_wait(g, i);
         group_wait_restore(g, i);
     }

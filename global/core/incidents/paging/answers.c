@@ -139,7 +139,7 @@ static struct answer_scope scope_of_time(const struct incident *i, int64_t earli
     int64_t sent_wall_ms = earliest_wall_ms + precision_ms;
     struct answer_scope ret = {.sent_wall_ms = sent_wall_ms, .rounded_up_ms = precision_ms};
 
-    if (older_gaps_before(&i->facts, sent_wall_ms) < i->facts.shared.ends.notified)
+    if (facts_gaps_before(&i->facts, sent_wall_ms) < i->facts.shared.ends.notified)
         ret.outdated = FIRED_AGAIN;
     VEC_EACH (&i->facts.actions, const struct incident_action, d) {
         if (action_is(d, ACTION_REASSIGNED) && d->at_wall_ms > sent_wall_ms)

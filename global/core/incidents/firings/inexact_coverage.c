@@ -1,12 +1,7 @@
-#include "global/core/incidents/firings/older_releases.h"
+#include "global/core/incidents/firings/inexact_coverage.h"
 
 #include "common/base/vec.h"
 #include "global/core/cluster/sites/reported_alerts.h"
-
-/* A stored step of release 0.1.0 also stands for the firings that began within this time. */
-#define FIRST_RELEASE_STEP_MS MS_PER_S
-
-/* ---- writing for older releases ---- */
 
 static bool is_listed_by_ack(const struct incident *i, uint64_t alert)
 {
@@ -32,7 +27,7 @@ static bool needs_listing(const struct global *g, const struct incident *i, cons
     return !ack_lists_alert(a, alert) && !is_listed_by_ack(i, alert);
 }
 
-void older_export_ack(const struct global *g, const struct incident *i, struct ack *a)
+void ack_add_rows_and_hashes(const struct global *g, const struct incident *i, struct ack *a)
 {
     const struct report *report;
     size_t listed = 0;
@@ -52,10 +47,8 @@ void older_export_ack(const struct global *g, const struct incident *i, struct a
     }
 }
 
-/* ---- reading from older releases ---- */
-
 /* The fingerprint 0 stands for all alerts that a site had at the time. */
-bool older_ack_covers(const struct global *g, const struct ack *a, const struct report *report)
+bool ack_covers_by_hash(const struct global *g, const struct ack *a, const struct report *report)
 {
     int64_t at_ms = past_wall_to_mono(g, a->at_wall_ms);
 
@@ -68,7 +61,7 @@ bool older_ack_covers(const struct global *g, const struct ack *a, const struct 
            ack_lists_alert(a, firing_alert_id(str_from(report->stream->site->name), 0));
 }
 
-void older_message_firings(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
+void firings_begun_by(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
                            int64_t rounded_up_ms, struct firing_set *ret)
 {
     int64_t until_ms = past_wall_to_mono(g, sent_wall_ms - rounded_up_ms);
@@ -87,17 +80,4 @@ void older_message_firings(const struct global *g, const struct incident *i, int
         if (report->firing.episode.from_mono_ms <= until_ms)
             (void)firing_set_add(ret, &f);
     }
-}
-
-void older_restore_step(const struct global *g, struct incident *i)
-{
-    const struct shared_incident *shared = &i->facts.shared;
-    bool is_from_first_release = shared->owner.config_hash == 0 && shared->notified_known.n == 0;
-    struct firing_set paged = {0};
-
-    if (!is_from_first_release || i->facts.resolved || shared->at.step < 0)
-        return;
-    older_message_firings(g, i, shared->step_wall_ms + FIRST_RELEASE_STEP_MS, 0, &paged);
-    facts_add_known_rows(&i->facts, &paged.rows);
-    firing_set_clear(&paged);
 }
