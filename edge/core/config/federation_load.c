@@ -181,7 +181,7 @@ struct step_text {
 
 struct standby_text {
     struct config_list steps;
-    int64_t repeat, ack_timeout_ms;
+    int64_t ack_timeout_ms;
 };
 
 static void parse_receiver(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -287,9 +287,6 @@ static const struct config_field standby_fields[] = {
            "never expires. Incidents that the global tier already knows about use the "
            "`ack_timeout` of their escalation policy.",
            .fallback = "0", .max = 7 * MS_PER_DAY),
-    KEY(repeat, INT,
-        "Has no effect, because standby steps always repeat until the incident is acknowledged.",
-        .max = 100),
 };
 static const struct config_section standby_section = {"standby", KEYS(standby_fields)};
 
@@ -399,21 +396,6 @@ static void prune_standby(struct standby_config *c)
         }
     }
     c->steps_n = remaining;
-}
-
-static void check_covers(struct config_loader *l, const struct yaml_node *n, void *ret UNUSED)
-{
-    struct str_list sites = config_str_list(l, n, "covers");
-
-    for (size_t i = 0; i < sites.n; i++) {
-        if (!identity_name_valid(sites.v[i]))
-            config_error(l, n->items[i]->line,
-                         "invalid site name \"" STR_FMT
-                         "\"; use 1 to 63 lowercase letters, digits or hyphens",
-                         STR_ARG(str_sub(sites.v[i], 0, 70)));
-    }
-    if (sites.n > 0)
-        config_note(l, n->line, "\"covers\" is not implemented and has no effect");
 }
 
 /* ---- fallback ---- */
@@ -804,8 +786,6 @@ static const struct config_field fields[] = {
               .parse = parse_fallback),
     KEY_WHOLE(peers, PART, "Settings for this site's cluster of edges.", .section = &peers_section),
     WATCH_KEYS(watch.heartbeats, watch.snitch, watch.senders),
-    KEY_WHOLE(covers, CUSTOM, "Reserved for future use and has no effect.",
-              .type = "list of site names", .parse = check_covers),
 };
 const struct config_section federation_section = {"the federation file", KEYS(fields)};
 
