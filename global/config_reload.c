@@ -53,7 +53,7 @@ static bool collect_row(const struct store_db_row *row, void *arg)
 }
 
 /* The copy in the database begins with the hash of the file at that time. If the file has changed
- * since, an earlier release or a crash has left the copy outdated. */
+ * since, a crash has left the copy outdated. */
 static struct str hash_line(const struct config_reload *r, struct arena *a)
 {
     return arena_fmt(a, "%016lx\n", r->saved_hash);

@@ -2,7 +2,7 @@
  * the engine writes, and summarizes the changed incidents in small batches between engine steps.
  *
  * At startup, it compares every incident with its latest summary in the history. That adds whatever
- * a crash, a full disk or an earlier release has left out. */
+ * a crash, a full disk or a lost history file has left out. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -10,7 +10,7 @@
  * In memory, a literal piece can be replaced by a reference to one of the alert's label values. Its
  * number is the label's index plus one more than the remaining length of the text, which no literal
  * can have. A reference skips the pattern's value of that label, so no skip count follows it. The
- * database format has no references, so that earlier releases can read it. */
+ * database format has no references. */
 #pragma once
 
 #include "common/base/buf.h"

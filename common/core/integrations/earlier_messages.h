@@ -1,7 +1,6 @@
 /* The handles of a recipient's messages before the latest one, which follow-ups also update.
  *
- * The list takes the place of the page's address (pinned_destination.h). Slack needs no address, so
- * an older release ignores the list and still finds the latest handle. */
+ * The list takes the place of the page's address (pinned_destination.h), which Slack does not need. */
 #pragma once
 
 #include "common/base/arena.h"

@@ -2,7 +2,7 @@
  * states in any order and reach the same result.
  *
  * A success clears the failures that its node knows of, without comparing clocks. If the node did
- * not know of a failure, for example because it runs an older release, the success clears it only
+ * not know of a failure, for example during a network partition, the success clears it only
  * if it is later by more than the clocks can differ. In case of doubt, the job stays failed. */
 #pragma once
 

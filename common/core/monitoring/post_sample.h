@@ -22,7 +22,7 @@ struct post_sample {
     int64_t uptime_ms;
 };
 
-/* These functions write and read the member "posts" of a probe. Older releases omit it. */
+/* These functions write and read the member "posts" of a probe. */
 void post_sample_write(struct json_writer *w, const struct post_sample *s);
 bool post_sample_read(const struct json_view *probe, struct post_sample *ret);
 

@@ -234,8 +234,7 @@ static void add_warnings(struct buf *b, const struct ack_link *link, const struc
 }
 
 /* Adds a form with one button. With `force`, an answer applies even if the user's page is
- * outdated. The action precedes the key in the query, so that a node of an older release
- * rejects the request instead of acknowledging. */
+ * outdated. */
 static void add_form(struct buf *b, const struct ack_link *link, const struct action *action,
                      struct str duration, const char *text, bool force)
 {

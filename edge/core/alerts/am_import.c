@@ -72,7 +72,7 @@ bool edge_import_row_describes(struct str row, struct str content)
     if (json_view_parse_object(row, a, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("bytes", &bytes)) < 0 || bytes != (int64_t)content.n)
         return false;
-    if (json_view_find(o, STR("crc32c")) == NULL) /* Written by 0.5.0 or earlier. */
+    if (json_view_find(o, STR("crc32c")) == NULL) /* The checksum is optional. */
         return true;
     return JSON_GET(o, NULL, INTO("crc32c", &crc)) == 0 && crc == crc32c(0, content.p, content.n);
 }

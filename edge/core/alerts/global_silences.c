@@ -60,7 +60,7 @@ static int64_t version_of(const struct silence *copy)
 }
 
 /* Merges `copy`, which is made from `whole`. A hub's copy also replaces an untranslated copy of the
- * same version, which an older edge may have gossiped. */
+ * same version, which a peer without `reports_for` may have gossiped. */
 static void merge_version(struct edge *e, const struct silence *whole, struct silence *copy,
                           struct now now, struct out *out)
 {

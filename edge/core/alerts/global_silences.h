@@ -9,8 +9,8 @@
 struct edge;
 struct out;
 
-/* Applies the global silences in the mirror cache at startup. An older version of the edge may have
- * cached them without applying them. */
+/* Applies the global silences in the mirror cache at startup, because `reports_for` may have
+ * changed while the edge was stopped. */
 void org_silences_start(struct edge *e, struct now now, struct out *out);
 /* Applies the global silences in the body of an uplink response. Most responses contain none. */
 void org_silences_receive(struct edge *e, struct str answer, struct now now, struct out *out);

@@ -20,7 +20,7 @@ enum sources_kind {
 
 struct sources_message {
     struct str peer; /* name of the sender */
-    struct str site; /* site of the sender; empty if it has none or runs 0.7.0 or older */
+    struct str site; /* site of the sender; empty if it has none */
     uint64_t kind;   /* an enum sources_kind; later versions may send other values */
     uint64_t boot;   /* random ID of the sender's process */
     /* Increases by one with each SOURCES_DIFF. A SOURCES_FULL_SET repeats the last value. */

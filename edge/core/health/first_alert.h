@@ -1,6 +1,6 @@
 /* Remembers that a federated edge has never received an alert, for the status check. A new database
- * gets a row that the first alert clears, so the database of an older release counts as having
- * received one. */
+ * gets a row that the first alert clears, so a database without that row counts as having received
+ * one. */
 #pragma once
 
 #include "common/core/engine/engine.h"

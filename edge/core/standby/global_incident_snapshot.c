@@ -82,8 +82,8 @@ struct standby_global_state {
     struct snapshot_alert *alerts;
     struct snapshot_gap *gaps;
 
-    /* Some mirror came from an older global node, which does not list an incident's standby IDs. */
-    bool has_legacy_mirror;
+    /* Some mirror has no hint, so the incident's standby IDs are unknown. */
+    bool has_mirror_without_hint;
     size_t mirrors_n;
     uint64_t mirrors_seen; /* The value of uplink_mirrors_received for this snapshot. */
     const struct edge *e;
@@ -286,7 +286,7 @@ static void add_mirror(struct standby_global_state *k, struct str incident,
                  INTO("acks_left_ms", &left_ms), INTO("resolved_at_ms", &resolved_ms),
                  INTO_OBJECT("known", &known)) < 0)
         return;
-    k->has_legacy_mirror |= keys == NULL;
+    k->has_mirror_without_hint |= keys == NULL;
     entry.incident = i = get_or_add_incident(k, incident);
     if (received_mono_ms >= i->received_mono_ms) {
         i->received_mono_ms = received_mono_ms;
@@ -520,7 +520,7 @@ static bool covers(const struct standby_global_state *k, const struct snapshot_i
     if (a->firings.omits_wall_ms != 0)
         return false;
 
-    /* An older release lists no episodes, so its list of alerts stands for their firings. */
+    /* If the answer lists no episodes, its list of alerts stands for their firings. */
     is_listed &= !a->lists_episodes;
     if (is_listed && is_earlier)
         return true;
@@ -533,7 +533,7 @@ static bool covers(const struct standby_global_state *k, const struct snapshot_i
     if (is_listed)
         return true;
 
-    /* Times are the last resort, for a hint that is truncated or from an older release. */
+    /* Times are the last resort, for a hint that is truncated. */
     return is_earlier && !i->lists_coverage;
 }
 
@@ -586,7 +586,7 @@ static const struct ack *find_covering_ack(const struct standby_global_state *k,
     return newest;
 }
 
-/* Older releases and shortened mirrors have no messages, so the time of the step decides. */
+/* Shortened mirrors have no messages, so the time of the step decides. */
 static bool was_named(const struct standby_global_state *k, const struct snapshot_incident *i,
                       const struct spool_row *row)
 {
@@ -734,8 +734,8 @@ static void find_known(const struct edge *e, const char *id, const struct alert 
     const struct standby_global_state *k = edge_standby(e)->global_state;
     const struct snapshot_key *key = keys_of(k, id);
     const struct snapshot_alert *only = find_alert(k, row->fp);
-    /* An older global node does not report which alerts it has paged for, so do not page. */
-    bool is_over = key == NULL && k->has_legacy_mirror, is_open = false;
+    /* Release 0.1.0 sent no hints, so its stored mirrors may be about any alert. */
+    bool is_over = key == NULL && k->has_mirror_without_hint, is_open = false;
     int64_t due_ms = TIME_NEVER;
 
     for (; key != NULL; key = key->next) {

@@ -37,7 +37,6 @@ static void write_journal(size_t node, struct now now, struct json_writer *w, vo
     struct standby_incident *i;
     size_t n = 0, start = w->out->n;
 
-    /* Omit an empty array, because older global nodes do not know this key. */
     if (!lacks_records(node, s))
         return;
     json_key_array(w, "standby");

@@ -17,7 +17,7 @@ struct parsed_mirror { /* A parsed mirror. All strings are borrowed. */
     struct str incident, origin;
     struct mirror_version version;
     struct str body, mac;
-    struct str hint; /* Extra JSON fields meant for this edge only. Older global nodes send none. */
+    struct str hint; /* Extra JSON fields meant for this edge only. May be empty. */
     /* When the mirror was received. The wall time is stored in the database as `taken_ms`. */
     struct now taken;
     int64_t age_ms; /* How long ago the peer that relays the mirror has fetched it. */

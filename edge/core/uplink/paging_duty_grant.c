@@ -197,7 +197,7 @@ static size_t find_eligible(const struct edge_duty *d, const char *name, int64_t
  *
  * Gossip is more recent than these reports, so they are normally ignored while gossip messages
  * arrive. The exception is a reported edge that sorts before the current granter. That edge
- * evidently does not take part in the gossip, because it has no cluster or runs an older version.
+ * evidently does not take part in the gossip, because it has no cluster.
  * It cannot follow this edge, so this edge follows it. */
 static size_t find_followed(const struct edge_duty *d, int64_t now_ms)
 {

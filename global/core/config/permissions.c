@@ -221,7 +221,6 @@ static void add_entries(struct buf *b, const struct team_login *v, size_t n)
     }
 }
 
-/* Adds nothing for the configurations of earlier releases, whose nodes compute the same hash. */
 void permissions_add_text(struct buf *b, const struct global_config *c)
 {
     if (c->access == NULL && c->aliases_n == 0)

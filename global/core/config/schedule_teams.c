@@ -78,7 +78,7 @@ void schedule_note_owners(const struct global_config *c, const struct schedule *
     if (t != NULL)
         error_list_add_note(ret, s->line,
                             "schedule \"" STR_FMT "\" belongs to team \"" STR_FMT "\"; teams such "
-                            "as \"" STR_FMT "\" page it, but unlike in 0.7.0 cannot edit or "
+                            "as \"" STR_FMT "\" page it, but cannot edit or "
                             "override it unless they have it as a role",
                             STR_ARG(s->name), STR_ARG(schedule_next_owner(c, s, NULL)->name),
                             STR_ARG(t->name));

@@ -11,6 +11,6 @@ bool schedule_is_used_by(const struct schedule *s, const struct team *t);
  * an edit therefore gains a permission by using a schedule. */
 const struct team *schedule_next_owner(const struct global_config *c, const struct schedule *s,
                                        const struct team *after);
-/* Adds a note if a team that owned the schedule in 0.7.0 has lost its permissions for it. */
+/* Adds a note if a team pages the schedule, but has no permissions for it. */
 void schedule_note_owners(const struct global_config *c, const struct schedule *s,
                           struct error_list *ret);

@@ -20,7 +20,7 @@
 #define BYTES_PER_FAILURE (MONITOR_NAME_MAX + 96)
 #define JSON_ESCAPE_MAX 6 /* Bytes that one byte of a string can occupy in JSON. */
 /* Value of monitor.raised_failure_ms until the failure has been compared with the restored
- * incidents, which an older release may have left open. */
+ * incidents. */
 #define RAISED_UNKNOWN (-1)
 
 /* ---- setup and engine steps ---- */

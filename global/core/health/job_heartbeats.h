@@ -38,6 +38,5 @@ void job_heartbeats_merge(struct global *g, const struct json_view *status);
 /* Handle GET /api/v1/heartbeats and POST /api/v1/heartbeats/NAME. */
 void job_heartbeats_list(struct global *g, const struct engine_request *r, struct out *out);
 void job_heartbeats_post(struct global *g, const struct engine_request *r, struct out *out);
-/* Handles POST /api/v1/heartbeats/NAME/fail. Older releases respond to this path with 404, whereas
- * they would ignore a query parameter or a body and record a success. */
+/* Handles POST /api/v1/heartbeats/NAME/fail. */
 void job_heartbeats_post_failure(struct global *g, const struct engine_request *r, struct out *out);

@@ -17,7 +17,7 @@ static bool is_listed(const struct absences *all, const char *id)
     return false;
 }
 
-/* Any member of a group counts, because an older node stores an absence without a record. */
+/* Any member of a group counts, because the record of its absence is optional. */
 struct absences absences_select(struct override_list all, int64_t now_wall_ms, struct arena *a)
 {
     struct absences ret = {0};

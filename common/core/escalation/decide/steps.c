@@ -4,7 +4,7 @@
 /* ---- the beginning of a run ---- */
 
 /* Round numbers keep increasing, so that each page has its own key. In the first run of the first
- * holder, the root team's rounds start at 0, for compatibility with older releases. */
+ * holder, the root team's rounds start at 0. */
 void rule_begin_phase(const struct shared_incident *facts, struct position *at, unsigned phase)
 {
     at->round = at->first_round = at->run > 0 || facts->owner.n > 0 ? facts->rounds + 1 : 0;

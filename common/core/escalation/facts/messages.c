@@ -99,7 +99,7 @@ static bool add(struct message_facts *l, const struct message_fact *m)
         bool changed = firing_set_merge(&known->firings, &m->firings);
 
         changed |= RAISE(known->gaps, m->gaps);
-        changed |= RAISE(known->retry_series, m->retry_series); /* Older releases omit it. */
+        changed |= RAISE(known->retry_series, m->retry_series);
         return merge_result(known, m) || changed;
     }
     (void)VEC_PUSH(l);

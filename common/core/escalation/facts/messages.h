@@ -58,8 +58,7 @@ void message_facts_finish(struct message_facts *l, const struct message_fact *m,
 bool message_facts_await_result(const struct message_facts *l);
 void message_facts_clear(struct message_facts *l);
 
-/* Writes the JSON fields "messages" and "unconfirmed", unless they would be empty. Older releases
- * ignore the second field, so they never count those messages as accepted. */
+/* Writes the JSON fields "messages" and "unconfirmed", unless they would be empty. */
 void message_facts_write(struct json_writer *w, const struct message_facts *l);
 /* Merges both fields of `o` into the list, and skips malformed messages. */
 void message_facts_read(const struct json_view *o, struct message_facts *l);

@@ -34,7 +34,7 @@ void facts_note_new_firing(struct incident_facts *f, int64_t wall_ms)
 
 /* ---- holders and steps ---- */
 
-/* Every release orders concurrent changes by this ID. It begins with a hash of the holder, so that
+/* Concurrent changes are ordered by this ID. It begins with a hash of the holder, so that
  * no other change comes between two identical ones, which share their steps. */
 static void name_change(struct incident_facts *f, struct str node)
 {

@@ -65,7 +65,7 @@ struct gap_fact {
     int64_t ended_wall_ms;
     struct str stream; /* The episode that ended the gap, or "". */
     struct episode_id episode;
-    int64_t starts_wall_ms; /* The start time of that episode for older releases, or 0. */
+    int64_t starts_wall_ms; /* The start time of that episode on the sender's clock, or 0. */
 };
 
 void facts_add_gap(struct incident_facts *f, const struct gap_fact *gap);

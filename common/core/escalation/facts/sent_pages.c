@@ -290,7 +290,7 @@ bool sent_pages_merge(struct sent_page_list *l, const struct sent_page_list *inc
             continue;
         memcpy(p->by, other->by, sizeof(p->by));
         if (other->page_count > p->page_count) {
-            /* Older releases do not send these fields, so copy them only for a newer page. */
+            /* These fields describe the latest page. */
             p->open_until_s = other->open_until_s;
             p->level = other->level;
             p->sent_wall_ms = other->sent_wall_ms;

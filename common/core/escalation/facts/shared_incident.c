@@ -83,7 +83,7 @@ static bool add_alert(struct ack *a, uint64_t hash)
 }
 
 /* The ID determines the user and the time. A copy may lack the rest, because its mirror was
- * shortened or came from an older release. */
+ * shortened. */
 bool ack_list_merge(struct ack_list *l, const struct ack *other)
 {
     struct ack *a = ack_list_find(l, str_from(other->id));

@@ -39,11 +39,11 @@ struct ack {
     bool outlived; /* The incident has resolved and reopened since the ack was given. */
     bool lapsed;   /* In addition, the resolved notification was due before it reopened. */
     bool by_user;  /* This node has seen `user` among the configured users. */
-    /* The ack covers only `firings`. If false, for example because an older version
-     * accepted the ack, it covers the whole incident. */
+    /* The ack covers only `firings`. If false, for example because its mirror was shortened, it
+     * covers the whole incident. */
     bool bounded;
     struct firing_set firings;
-    bool lists_episodes; /* False for the ack of an older release, which has only `firings.rows`. */
+    bool lists_episodes; /* If false, the ack has only `firings.rows` and `alerts`. */
     int64_t message_wall_ms; /* The `sent_wall_ms` of the answered message (messages.h), or 0. */
     unsigned gaps;           /* The number of the incident's gaps that preceded the ack. */
     unsigned run;            /* The run in which the ack was given. */
@@ -119,8 +119,7 @@ struct incident_ends {
     int64_t at_wall_ms;         /* When the last gap ended, for the timer of rule R6. */
 };
 
-/* The same for older releases: the start times of the alerts that have reopened the incident, on
- * the senders' clocks, or 0. */
+/* The start times of the alerts that have reopened the incident, on the senders' clocks, or 0. */
 struct incident_reopenings {
     int64_t last_wall_ms;
     /* The first and the last firing that began after the resolved notification was due. */

@@ -10,7 +10,7 @@
  *
  *   NO_TIMELINE  The timeline is sent in a separate mirror.
  *   NO_SITES     Sites, comments, Message facts and the lists in acks are omitted. Other nodes then
- *                treat messages and acks like those of an older release.
+ *                derive what messages and acks cover from rows and times.
  *   NO_PAGED     Another node may not send the resolved notification to people who were paged.
  *   NO_NOTIFIED  Another node may page again for alerts that were already paged.
  *   NO_PAGES     Another node may resend the pages of the current step. The delivery records and

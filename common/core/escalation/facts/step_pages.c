@@ -113,7 +113,7 @@ bool step_pages_merge(struct incident_facts *f, const struct step_pages *other, 
 
         if (target.n == 0 || !(is_same_step || step_page_outlasts_steps(f, from)))
             continue;
-        if (!step_page_is_requested(from)) /* Older releases have no separate list. */
+        if (!step_page_is_requested(from)) /* A shortened mirror has no separate list. */
             (void)notified_add(&f->notified, target, from->done);
         if (page == NULL &&
             (page = step_pages_add(&f->step_pages, target, &from->reason)) != NULL) {

@@ -380,7 +380,7 @@ static void list_incidents(struct edge *e, const struct standby *s, const struct
                            struct now now, struct out *out)
 {
     struct http_params params = http_query_parse(r->query, out_arena(out));
-    /* Clients of earlier releases send no `order`, and rely on the edge to ignore `limit`. */
+    /* Without `order`, the API returns all incidents. */
     bool has_order = http_param_get(&params, "order").n > 0;
     struct incident_query q;
     struct json_writer *w;

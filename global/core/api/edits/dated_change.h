@@ -1,5 +1,5 @@
 /* Combines the stored layers of a schedule with the changed ones, so that the change takes effect
- * at a date. The result uses only `start` and `end`, so every release computes the same shifts.
+ * at a date. The result uses only `start` and `end`, so it is an ordinary list of layers.
  *
  * A changed layer takes over at its first handoff on or after the date, and its previous version
  * (config/layer_versions.h) runs until then. Layers that have ended are dropped. */

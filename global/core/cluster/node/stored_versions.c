@@ -6,7 +6,7 @@
 
 /* The first part that is shorter than this ends the text. */
 #define PART_BYTES MIB(4)
-/* Earlier releases expect a JSON object in each row of this kind. */
+/* Each row of this kind is a JSON object. */
 #define HEAD "{\"base64\":\""
 #define TAIL "\"}"
 

@@ -29,7 +29,7 @@ struct report *report_next_peer(const struct report *report, const struct report
 /* ---- the times of an episode ---- */
 
 /* The edge's age of an event counts. The event's wall time replaces it only within an outage, in
- * three cases: the edge runs an older release, the row has waited while this node was paused, or
+ * three cases: the update has no age, the row has waited while this node was paused, or
  * the edge itself learned of the event late. */
 static int64_t event_mono(const struct global *g, const struct report *report, int64_t age_ms,
                           int64_t wall_ms)
@@ -499,7 +499,7 @@ static int64_t restore_wait(const struct global *g, const struct json_view *o, c
     return wall_ms != 0 ? past_wall_to_mono(g, wall_ms) : 0;
 }
 
-/* In the row of an older release, the firing began when the alert joined its incident. */
+/* Unless the row says otherwise, the firing began when the alert joined its incident. */
 void report_firing_restore(const struct global *g, struct report *report, const struct json_view *o)
 {
     struct report_firing *f = &report->firing;

@@ -4,7 +4,7 @@
  * An edge reports the ages of an episode, which it measures on its monotonic clock. This module
  * places them on the node's monotonic clock, so a backlog changes the length of no gap. Wall times
  * match reports with each other, and correct or replace an age in a few cases, for example if an
- * older edge sends none. If it is unclear whether a firing is new, it is new. */
+ * update has none. If it is unclear whether a firing is new, it is new. */
 #pragma once
 
 #include "common/core/escalation/firing_set.h"

@@ -69,7 +69,7 @@ bool hub_permits(const struct global_config *c, struct str hub, struct str site)
     return false;
 }
 
-/* An edge that is older or not yet reconfigured would otherwise open a second incident for the hub,
+/* An edge that is not yet reconfigured would otherwise open a second incident for the hub,
  * and escape the windows of the alert's site. The peer may be silent, because either edge can be
  * the first to reconnect after a partition. */
 static struct str site_by_peers_list(const struct stream *s, struct labels sent)

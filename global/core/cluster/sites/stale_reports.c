@@ -145,7 +145,7 @@ static int64_t suppressed_until_mono(const struct global *g, const struct report
         node_now(g).mono_ms + clocks_translate(report->stream, until_ms) - node_now(g).wall_ms;
     if (str_starts(report->s.suppressed, STR("inhibited:")))
         return max_i64(until_ms, reports_inhibit_until_mono(g, report->stream));
-    /* An edge of an older release reports no end time. */
+    /* The end time is optional. */
     return report->s.suppressed_until_wall_ms > 0 ? until_ms : TIME_NEVER;
 }
 

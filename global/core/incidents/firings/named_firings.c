@@ -185,7 +185,7 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
             (report->holds_open || report_is_in_gap(g, i, report)))
             fits &= list_report(ret, report);
     }
-    /* An older release would take cursors as an answer for the suppressed firings too. */
+    /* M9: cursors would include the suppressed firings. */
     if (fits && ret->omits_wall_ms != 0)
         return;
     incident_snapshot_cursors(i, &ret->rows);
@@ -194,7 +194,7 @@ void named_add_known(const struct global *g, const struct incident *i, struct fi
 
 /* ---- firings that no page has named ---- */
 
-/* A step counts too, because it may have had no recipient or have been taken by an older release.
+/* A step counts too, because it may have had no recipient.
  * It does not count for a firing that only failed messages have listed. */
 bool named_includes(const struct global *g, const struct incident *i, const struct report *report)
 {

@@ -1,6 +1,5 @@
-/* The adapter for peers that the relay (M7) does not serve, because they run release 0.4.0 or
- * older, or can be reached only through the edges. Such peers exchange a summary of their alerts in
- * the incident mirrors instead. */
+/* Serves the peers that the relay (M7) does not reach, because they can be reached only through the
+ * edges. Such peers exchange a summary of their alerts in the incident mirrors instead. */
 #pragma once
 
 #include "common/base/str.h"

@@ -197,7 +197,7 @@ bool incident_read_row(const struct json_view *o, struct incident *i, struct now
             *VEC_PUSH(&i->known_as) = xstrdup(it->text.p);
     }
     i->claim = claimed_here ? CLAIM_RESTORED : CLAIM_OTHER;
-    /* Rows from older versions have no `sending` field. */
+    /* While the run continues, each page of a step that this node claimed may have left. */
     VEC_EACH (&i->facts.step_pages, struct step_page, page)
         page->interrupted |= claimed_here && !i->facts.resolved && i->facts.shared.acks.n == 0;
     return true;

@@ -218,7 +218,7 @@ static void note_new_acks(struct incident *i, const struct incident *remote, uin
 
         if ((missing & 1) == 0 || a == NULL)
             continue;
-        /* The ack comes from an older release. */
+        /* A shortened mirror lists no episodes, so the time of the ack decides. */
         if (!a->lists_episodes && remote->facts.shared.ends.gaps == 0)
             (void)facts_answer_follows(&i->facts, a,
                                        i->system != NULL
@@ -318,7 +318,7 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
         g, i, remote->forced_by != NULL ? str_from(remote->forced_by) : STR("another node"),
         str_from(remote->forced_comment), out);
     i->ended_wall_ms = remote->resolved_wall_ms;
-    /* Older versions report only the time of the resolve. */
+    /* A shortened mirror has only the time of the resolve. */
     if (known != NULL || remote->resolved_wall_ms > 0)
         incident_move_unforced_alerts(g, i, known, remote->resolved_wall_ms, out);
 }

@@ -99,8 +99,8 @@ static bool may_have_left(const struct global *g, const struct step_page *page)
     return page->due_mono_ms <= node_now(g).mono_ms;
 }
 
-/* Returns when the user's latest page without a Message fact left, or 0. An older release may have
- * sent it, or a node that has not replicated its outcome. */
+/* Returns when the user's latest page without a Message fact left, or 0. The fact may have been
+ * compacted, or its node may not have replicated it. */
 static int64_t unrecorded_page_wall_ms(const struct global *g, const struct incident *i,
                                        struct message_ref ref)
 {

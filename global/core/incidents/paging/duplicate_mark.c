@@ -83,7 +83,7 @@ static int64_t firing_since_mono(const struct global *g, const struct incident *
     if (is_alarm(i) && node_context(g)->crashed)
         return since_ms - ALARM_DETECTION_MS;
     TAILQ_FOREACH (report, &i->holding, holding_link) {
-        /* An edge of an older release reports no age. */
+        /* A restored report has no age. */
         since_ms = min_i64(since_ms, report->s.age_ms >= 0
                                          ? report->firing.episode.from_mono_ms
                                          : past_wall_to_mono(g, report->s.first_seen_wall_ms));

@@ -108,7 +108,7 @@ static int64_t review_request(struct global *g, const struct incident *i,
 
     if (left_ms > 0)
         return node_now(g).mono_ms + left_ms;
-    /* The notice is outdated. Perhaps an older release, which sends none, had paging duty. */
+    /* The notice is outdated. */
     if (-left_ms > USER_NOTICE_RETRY_MS)
         return TIME_NEVER;
     if (pager_role(g, i) == PAGER_SELF && escalate_may_send(g, i))

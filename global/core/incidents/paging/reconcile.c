@@ -90,7 +90,7 @@ void incident_adopt_step(struct global *g, struct incident *i)
     incident_start_timers(g, i);
     if (i->facts.shared.at.step < 0)
         return;
-    /* Count the owning team's rounds too, because older releases do not report them. */
+    /* Count the owning team's rounds too, so that round numbers keep increasing. */
     if (i->facts.shared.at.phase > 0)
         facts_raise_rounds(&i->facts, i->team->policy->repeat);
     delay = decision_successor(g, i).delay_ms;
@@ -360,8 +360,8 @@ void reconcile_facts(struct global *g, struct incident *i, unsigned rules, struc
     }
 }
 
-/* The paging node may run an older release, which learns of a request only through its step
- * pages. */
+/* If the paging node has not scheduled the pages of a request in time, this node adds them to the
+ * step, so that they are taken over like other overdue pages. */
 static void announce_requests(struct global *g, struct incident *i, struct out *out)
 {
     REQUIRE(node_violations(g), !i->facts.resolved);

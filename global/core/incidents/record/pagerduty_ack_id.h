@@ -11,6 +11,5 @@ struct incident;
 
 void pagerduty_ack_id(struct str key, const char *event, char ret[PAGERDUTY_ACK_PREFIX_N + 17]);
 
-/* Returns whether the incident is acknowledged because a person resolved this page in PagerDuty.
- * Older releases record such a page as NOTICE_RESOLVED. */
+/* Returns whether the incident is acknowledged because a person resolved this page in PagerDuty. */
 bool pagerduty_page_was_resolved(const struct incident *i, struct str key);

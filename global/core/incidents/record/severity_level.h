@@ -2,7 +2,7 @@
  *
  * Several priorities of a sender that posts once can share one `severity` label, so the edge counts
  * their rises in the label `severity_rises`. A level is an enum severity, plus SEVERITY_RISE for
- * each such rise. Older releases treat every level with a rise as critical. */
+ * each such rise. */
 #pragma once
 
 #define SEVERITY_RISE 8U

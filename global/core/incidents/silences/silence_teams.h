@@ -8,7 +8,7 @@
  *
  * A silence that is limited to one site for which its author has a grant also gets a site record.
  * That record lists the further teams that the silence covers, but only for alerts from edges,
- * because only their `site` label comes from a certificate. Older nodes ignore it, and page. */
+ * because only their `site` label comes from a certificate. */
 #pragma once
 
 #include "common/base/json/json.h"

@@ -160,7 +160,7 @@ static void add_pages(struct gathered_entries *all, struct arena *a, struct inci
     qsort(s->pages, s->pages_n, sizeof(*s->pages), by_time);
 }
 
-/* Earlier releases and edges do not record the urgency of a page. If no page is marked, the urgency
+/* Edges do not record the urgency of a page. If no page is marked, the urgency
  * of the last step therefore applies to all of them. */
 static void set_urgency(const struct incident *i, struct incident_summary *s)
 {

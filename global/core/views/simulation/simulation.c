@@ -160,8 +160,7 @@ struct simulation *simulation_new(const struct simulation_request *r,
     result->overrides_n = options.overrides.n;
     copy_silences(s, &options);
     options.start_wall_ms = r->wall_ms;
-    /* Scenario files compare exact times, and those written for earlier releases must still pass.
-     */
+    /* Scenario files compare exact times, so only an explicit `group_wait` shifts them. */
     options.skips_group_wait = !options.config->has_group_wait;
     options.on_page = on_page;
     options.on_decision = on_decision;
