@@ -163,10 +163,10 @@ static void print_answer(struct json_object *o)
 /* Prints an answer in the server's format for a check that could not run. */
 static void print_failure(const struct cli_args *a, const char *error, long status)
 {
-    const char *action =
-        status == 0     ? "Check the options, or ask another global node with --global.url."
-        : status == 404 ? "Check that --global.url is a global node."
-                        : "Fix this error, and check again.";
+    const char *action = status == 0
+                             ? "Check the options, or ask another global node with --global.url."
+                         : status == 404 ? "Check that --global.url is a global node."
+                                         : "Fix this error, and check again.";
     struct json_object *o = NULL;
     struct json_writer w;
     struct buf b;

@@ -1,6 +1,7 @@
 /* The handles of a recipient's messages before the latest one, which follow-ups also update.
  *
- * The list takes the place of the page's address (pinned_destination.h), which Slack does not need. */
+ * The list takes the place of the page's address (pinned_destination.h), which Slack does not need.
+ */
 #pragma once
 
 #include "common/base/arena.h"

@@ -55,7 +55,7 @@ struct shared_alert {
 struct peer {
     char *name;
     uint64_t id;
-    uint64_t run; /* 0 until the peer has responded. */
+    uint64_t run;             /* 0 until the peer has responded. */
     uint64_t confirmed, sent; /* The peer has, or is being sent, the changes up to these. */
     uint64_t batch;           /* The number of the unconfirmed batch, or 0. */
     uint64_t received;        /* The number of the peer's newest batch. */

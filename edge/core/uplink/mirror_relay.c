@@ -19,10 +19,11 @@
 static void send_poll(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
 {
     struct str stream = spool_stream(u->spool);
-    struct str path = arena_fmt(
-        out_arena(out),
-        "/federation/v1/directives?stream=" STR_FMT "&epoch=%llu&since=%llu" PREVIOUS_RELEASE_POLL_PARAMETERS,
-        STR_ARG(stream), (unsigned long long)n->poll_epoch, (unsigned long long)n->poll_since);
+    struct str path = arena_fmt(out_arena(out),
+                                "/federation/v1/directives?stream=" STR_FMT
+                                "&epoch=%llu&since=%llu" PREVIOUS_RELEASE_POLL_PARAMETERS,
+                                STR_ARG(stream), (unsigned long long)n->poll_epoch,
+                                (unsigned long long)n->poll_since);
 
     uplink_send(u, n, CHANNEL_POLL, "GET", path, NULL, now, out);
 }

@@ -47,8 +47,8 @@ struct incident_action {
     char name[129];
     unsigned n;
     bool paged; /* The paging node has scheduled the pages for the requested people. */
-    /* A node other than the paging node has scheduled the pages, because the paging node had not done
-     * so in time. For ACTION_UPDATE, the update has been sent. */
+    /* A node other than the paging node has scheduled the pages, because the paging node had not
+     * done so in time. For ACTION_UPDATE, the update has been sent. */
     bool announced;
     bool answered;   /* One of the requested people has acknowledged. */
     bool overdue;    /* Its author has been notified that no responder has answered (M4). */

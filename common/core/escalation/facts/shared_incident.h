@@ -43,7 +43,7 @@ struct ack {
      * covers the whole incident. */
     bool bounded;
     struct firing_set firings;
-    bool lists_episodes; /* If false, the ack has only `firings.rows` and `alerts`. */
+    bool lists_episodes;     /* If false, the ack has only `firings.rows` and `alerts`. */
     int64_t message_wall_ms; /* The `sent_wall_ms` of the answered message (messages.h), or 0. */
     unsigned gaps;           /* The number of the incident's gaps that preceded the ack. */
     unsigned run;            /* The run in which the ack was given. */

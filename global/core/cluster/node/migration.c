@@ -141,7 +141,8 @@ static bool list_recipients(struct json_object *o)
 
         if (target != NULL)
             set(member_of(o, "told_to"), target,
-                json_object_new_boolean(flag(it.o, "done") || flag(member_of(o, "told_to"), target)));
+                json_object_new_boolean(flag(it.o, "done") ||
+                                        flag(member_of(o, "told_to"), target)));
     }
     return true;
 }

@@ -10,10 +10,11 @@
 
 static inline void previous_release_put_node_flags(struct json_writer *w)
 {
-    static const char *const flags[] = {
-        "snooze",           "manual_incidents", "outrank",         "probe",            "link_page",
-        "abridged_mirrors", "message_links",    "partial_mirrors", "leave_suppressed", "edits",
-        "attach",           "keep_attached",    "people"};
+    static const char *const flags[] = {"snooze",        "manual_incidents", "outrank",
+                                        "probe",         "link_page",        "abridged_mirrors",
+                                        "message_links", "partial_mirrors",  "leave_suppressed",
+                                        "edits",         "attach",           "keep_attached",
+                                        "people"};
 
     for (size_t n = 0; n < ARRAY_SIZE(flags); n++)
         json_put_bool(w, flags[n], true);

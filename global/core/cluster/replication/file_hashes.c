@@ -153,8 +153,8 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u,
         memcpy(p->name, u->origin.p, u->origin.n);
     }
     p->key = 0;
-    (void)!JSON_GET(o, NULL, INTO("keyed_files", &text),
-                    INTO_HEX("key", &p->key), INTO("config", &config));
+    (void)!JSON_GET(o, NULL, INTO("keyed_files", &text), INTO_HEX("key", &p->key),
+                    INTO("config", &config));
     p->config = config_hashes_parse(config);
     p->files.n = 0;
     for (; str_to_hex_u64(str_sub(text, 0, ENTRY_DIGITS), &entry);

@@ -330,8 +330,7 @@ int64_t node_status_peer_contact_ago(const struct global *g, const struct site *
 bool node_status_lost_with_peer(const struct global *g, const struct site *site)
 {
     VEC_EACH (state_of(g), const struct node_status, f) {
-        if (lists(f->heard, site->name, '/') &&
-            !global_peer_alive(g, str_from(f->name)))
+        if (lists(f->heard, site->name, '/') && !global_peer_alive(g, str_from(f->name)))
             return true;
     }
     return false;

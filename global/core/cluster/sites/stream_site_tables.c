@@ -354,8 +354,8 @@ struct edge_report edge_report_read(const struct json_view *o, unsigned protocol
 
 bool stream_set_report(struct stream *s, struct edge_report r)
 {
-    bool changed = r.protocol != s->reported.protocol ||
-                   r.short_lease != s->reported.short_lease || r.snapshots != s->reported.snapshots;
+    bool changed = r.protocol != s->reported.protocol || r.short_lease != s->reported.short_lease ||
+                   r.snapshots != s->reported.snapshots;
 
     s->reported = r;
     return changed;

@@ -62,7 +62,7 @@ bool ack_covers_by_hash(const struct global *g, const struct ack *a, const struc
 }
 
 void firings_begun_by(const struct global *g, const struct incident *i, int64_t sent_wall_ms,
-                           int64_t rounded_up_ms, struct firing_set *ret)
+                      int64_t rounded_up_ms, struct firing_set *ret)
 {
     int64_t until_ms = past_wall_to_mono(g, sent_wall_ms - rounded_up_ms);
     const struct report *report;

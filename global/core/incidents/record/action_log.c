@@ -296,8 +296,8 @@ void action_add_known_answers(const struct incident *i, struct incident_action *
     size_t at = strlen(d->acks);
 
     VEC_EACH (&i->facts.shared.acks, const struct ack, a) {
-        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N || at + ACTION_ACK_ID_N >= sizeof(d->acks) ||
-            request_knew_answer(d, a))
+        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
+            at + ACTION_ACK_ID_N >= sizeof(d->acks) || request_knew_answer(d, a))
             continue;
         memcpy(d->acks + at, a->id, ACTION_ACK_ID_N);
         at += ACTION_ACK_ID_N;
