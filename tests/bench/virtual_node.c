@@ -1,6 +1,7 @@
 #include "tests/bench/virtual_node.h"
 
 #include "common/base/vec.h"
+#include "common/core/model/protocol.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
@@ -174,7 +175,7 @@ static void poll_again(struct node *n, size_t edge, uint64_t since)
 {
     struct buf query CLEARED = BUF_EMPTY;
 
-    buf_add_fmt(&query, "stream=" STREAM_FMT "&epoch=1&since=%lu&kinds=", edge, since);
+    buf_add_fmt(&query, "stream=" STREAM_FMT "&epoch=1&since=%lu", edge, since);
     request(n, edge, (uint64_t)(edge + 1) << POLL_SHIFT, "GET", "/federation/v1/directives",
             buf_str(&query), STR_EMPTY);
 }
@@ -229,8 +230,8 @@ void node_grant(struct node *n, size_t edge)
     buf_add_fmt(&b,
                 "{\"v\":1,\"stream\":\"" STREAM_FMT "\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
                 "\"settled\":true,\"firing\":0,\"holder\":\"\",\"echo\":{\"node\":\"%s\","
-                "\"boot\":\"" BOOT "\",\"mono_ms\":%ld}}",
-                edge, node_name((struct global *)n->engine), n->now.mono_ms);
+                "\"boot\":\"" BOOT "\",\"mono_ms\":%ld},\"protocol\":%d}",
+                edge, node_name((struct global *)n->engine), n->now.mono_ms, PROTOCOL);
     node_post(n, edge, "/federation/v1/heartbeats", buf_str(&b));
 }
 

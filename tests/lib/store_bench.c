@@ -1,7 +1,7 @@
 #include "tests/lib/store_bench.h"
 
 #include "common/base/vec.h"
-#include "common/io/store/db.h"
+#include "common/io/store/db_internal.h"
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
@@ -79,18 +79,35 @@ int store_bench_close(struct store_bench *b)
     return rc;
 }
 
-void store_bench_to_schema_1(const struct store_bench *b)
+void store_bench_run_sql(const struct store_bench *b, const char *sql)
 {
     char *path = temp_dir_file(b->directory, "tocsin.db");
     struct store_db db = {.file = path, .vfs = b->options.vfs};
     struct err err = {0};
 
-    if (store_db_open(&db, &err) < 0 || store_db_begin(&db, &err) < 0 ||
-        store_db_downgrade(&db, &err) < 0 || store_db_commit(&db, db.seq, &err) < 0 ||
+    if (store_db_open(&db, &err) < 0 || store_db_run(&db, sql, &err) < 0 ||
         store_db_checkpoint(&db, true, &err) < 0)
         fail_msg("%s", err.text);
     store_db_close(&db);
     free(path);
+}
+
+void store_bench_to_schema_1(const struct store_bench *b)
+{
+    store_bench_run_sql(b, "BEGIN; ALTER TABLE rows RENAME TO shelved_rows;"
+                           "CREATE TABLE rows(kind INTEGER NOT NULL, key BLOB NOT NULL,"
+                           " seq INTEGER NOT NULL, value BLOB NOT NULL, crc INTEGER NOT NULL,"
+                           " PRIMARY KEY(kind, key)) STRICT;"
+                           "INSERT INTO rows SELECT kind, key, seq, value, crc FROM shelved_rows;"
+                           "DROP TABLE shelved_rows; PRAGMA user_version=1; COMMIT");
+}
+
+void store_bench_set_format(const struct store_bench *b, int format)
+{
+    char sql[40];
+
+    (void)snprintf(sql, sizeof(sql), "PRAGMA user_version=%d", format);
+    store_bench_run_sql(b, sql);
 }
 
 void store_bench_clear(struct store_bench *b)

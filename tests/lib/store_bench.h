@@ -34,8 +34,11 @@ void store_bench_clear(struct store_bench *b); /* Closes the database and delete
 void store_bench_open(struct store_bench *b);
 int store_bench_try_open(struct store_bench *b, struct err *err);
 int store_bench_close(struct store_bench *b);
-/* Downgrades the database to schema version 1. The database must be closed. */
-void store_bench_to_schema_1(const struct store_bench *b);
+
+/* These functions change the database, which must be closed. */
+void store_bench_run_sql(const struct store_bench *b, const char *sql);
+void store_bench_to_schema_1(const struct store_bench *b); /* Also restores the table's index. */
+void store_bench_set_format(const struct store_bench *b, int format); /* Changes only the number. */
 
 /* Writes one row in one transaction, or deletes the row if `value` is NULL. Returns the result of
  * store_put. */

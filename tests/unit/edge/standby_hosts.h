@@ -6,7 +6,6 @@
 #include "common/base/text/time_text.h"
 
 #define HOST(name) "DiskFull\",\"instance\":\"" name
-#define SETTINGS SITE_KEY("a") ",\"snooze\":true,\"message_links\":true"
 #define KEY_MAX 256
 #define QUIET_MS (20 * MS_PER_MIN)
 
@@ -20,9 +19,7 @@ static UNUSED const char *incident(void)
 
 static UNUSED void start_standby(struct world *w, const char *federation)
 {
-    static const char *const keys[] = {SETTINGS, SETTINGS};
-
-    setup_keys(w, 2, federation, keys);
+    setup(w, 2, federation);
     set_partitioned(w, true);
     run(w, LAPSE_MS + 5 * MS_PER_S);
 }

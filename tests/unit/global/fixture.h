@@ -8,6 +8,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
+#include "common/core/model/protocol.h"
 #include "global/core/api/metrics.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
@@ -28,6 +29,11 @@
 #define UUID_B "22222222-2222-4222-8222-222222222222"
 #define UUID_C "33333333-3333-4333-8333-333333333333"
 #define BOOT "b007b007b007b007"
+
+#define QUOTE_TOKEN(token) #token
+#define QUOTE(macro) QUOTE_TOKEN(macro)
+/* A node that leaves this member out of its heartbeats or its status counts as outdated. */
+#define PROTOCOL_MEMBER "\"protocol\":" QUOTE(PROTOCOL)
 
 struct row_copy {
     uint32_t kind;
@@ -572,7 +578,7 @@ static inline uint64_t world_heartbeat(struct world *w, struct peer peer, const 
 
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":%lu,"
-                   "\"settled\":true,\"firing\":0,\"holder\":\"\"%s}",
+                   "\"settled\":true,\"firing\":0,\"holder\":\"\"," PROTOCOL_MEMBER "%s}",
                    uuid, high, more);
     return world_post(w, peer, "heartbeats", body);
 }

@@ -121,10 +121,11 @@ static inline void heartbeat_with_holder(struct world *w, struct peer peer, cons
 {
     char body[512];
 
-    (void)snprintf(body, sizeof(body),
-                   "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
-                   "\"settled\":true,\"firing\":0,\"holder\":\"%s\",\"granter\":\"%s\"}",
-                   uuid, holder, granter);
+    (void)snprintf(
+        body, sizeof(body),
+        "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
+        "\"settled\":true,\"firing\":0,\"holder\":\"%s\",\"granter\":\"%s\"," PROTOCOL_MEMBER "}",
+        uuid, holder, granter);
     (void)world_post(w, peer, "heartbeats", body);
 }
 
@@ -138,7 +139,7 @@ static inline void heartbeat_with_last_contact(struct world *w, struct peer peer
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
                    "\"settled\":true,\"firing\":0,\"holder\":\"%s\","
-                   "\"globals\":[{\"name\":\"g2\",\"heard_ms\":%d}]}",
+                   "\"globals\":[{\"name\":\"g2\",\"heard_ms\":%d}]," PROTOCOL_MEMBER "}",
                    uuid, holder, heard_ms);
     (void)world_post(w, peer, "heartbeats", body);
 }

@@ -83,7 +83,7 @@ static void assert_object(struct str got, struct labels l)
     assert_str_eq(got, want.p);
 }
 
-/* Reads the database format without the labels that references need, as earlier releases do. */
+/* Reads the database format without the labels that references need. */
 static void assert_repacks(const struct alert_text *text, const struct alert_strings *w,
                            enum alert_repacking how)
 {

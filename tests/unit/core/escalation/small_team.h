@@ -112,7 +112,6 @@ static inline struct decide_input team_input(const struct small_team *t)
         .facts = t->facts,
         .step_began_ms = began_ms,
         .step_known_ms = began_ms,
-        .requests_are_ordered = true,
         .firings.is_resolved = t->facts->resolved,
         .sites = {t->sites, &threshold, 1},
         .resolve = {.at_ms = t->now_ms, .is_recent = true},

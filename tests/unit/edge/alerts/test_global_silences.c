@@ -106,7 +106,6 @@ static void newest_version_of_a_global_silence_wins(void **state)
     teardown(&w);
 }
 
-/* Simulates an upgrade from an edge version that relayed global silences without applying them. */
 static void relayed_global_silences_are_applied_at_startup(void **state)
 {
     struct world w;
@@ -116,7 +115,7 @@ static void relayed_global_silences_are_applied_at_startup(void **state)
     run(&w, 100);
     send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
     for (size_t i = 0; i < w.d.rows.n; i++) {
-        /* Erase the local silences, because the old version did not create them. */
+        /* Erase the local silences, so that only the mirror remains. */
         if (w.d.rows.v[i].kind == EDGE_ROW_SILENCE)
             w.d.rows.v[i].value.n = 0;
     }

@@ -183,8 +183,7 @@ static void partitioned_edges_both_grant_and_then_converge(void **state)
     teardown(&w);
 }
 
-/* e0 does not gossip, like an edge that has no cluster or runs an older version. e1 and e2 still
- * gossip with each other. */
+/* e0 does not gossip, like an edge that has no cluster. e1 and e2 still gossip with each other. */
 static void edge_that_does_not_gossip_is_followed(void **state)
 {
     struct world w;

@@ -103,9 +103,9 @@ static void all_settings_are_parsed(void **state)
                            HEAD UPLINK
                            "  custody: 2\nforward: {matchers: ['severity=~\"critical|page\"']}\n"
                            "spool: {max_bytes: 64MiB}\nduty: {lease: 20s, heartbeat: 5s}\n"
-                           "standby: {steps: [{notify: [{receiver: sms}], delay: 5m}], repeat: 2}\n"
+                           "standby: {steps: [{notify: [{receiver: sms}], delay: 5m}]}\n"
                            "fallback: {a: sms, sms: {receiver: a, after: 90s}}\n"
-                           "peers: {expected: 2}\ncovers: [ams1]\n"
+                           "peers: {expected: 2}\n"
                            "heartbeats: [{name: w, matchers: ['a=~\"b|c\"'], every: 2m59s}]\n",
                            &c),
                      0);
@@ -127,8 +127,7 @@ static void all_settings_are_parsed(void **state)
     assert_string_equal(
         config_errors_text(arena, &fed_report.warnings),
         "11: receiver \"sms\" has no integrations, so it cannot page anyone\n"
-        "14: \"covers\" is not implemented and has no effect\n"
-        "15: heartbeat monitor \"w\": set \"every\" to at least 3m to avoid false alarms, because "
+        "14: heartbeat monitor \"w\": set \"every\" to at least 3m to avoid false alarms, because "
         "Prometheus resends alerts only every one to two minutes\n");
     assert_int_equal(c->watch.heartbeats.n, 1);
     assert_str_eq(c->watch.heartbeats.v[0].severity, "critical");
@@ -182,7 +181,7 @@ static void errors_include_line_numbers(void **state)
          "valid fields: version, site, reports_for, web_url, uplink, forward, share, spool, duty, "
          "receivers, "
          "standby, "
-         "fallback, peers, heartbeats, snitch, senders, covers\n"},
+         "fallback, peers, heartbeats, snitch, senders\n"},
         {HEAD UPLINK "receivers: [{name: a}, {name: p, twilio_configs: [{}]}]\n"
                      "standby: {steps: [{notify: [{receiver: p}, {receiver: q}]}]}\n"
                      "fallback: {a: p}\n",
@@ -215,10 +214,9 @@ static void errors_include_line_numbers(void **state)
          "7: missing receiver in fallback\n7: after must be in the range 1s to 1w\n7: undefined "
          "receiver "
          "\"x\"\n7: undefined receiver \"\"\n"},
-        {HEAD UPLINK "fallback: {a: nobody}\npeers: {}\ncovers: [A]\nstandby: {steps: []}\n",
+        {HEAD UPLINK "fallback: {a: nobody}\npeers: {}\nstandby: {steps: []}\n",
          "7: undefined receiver \"nobody\"\n8: missing expected in peers\n"
-         "9: invalid site name \"A\"; use 1 to 63 lowercase letters, digits or hyphens\n"
-         "10: steps must not be empty\n"},
+         "9: steps must not be empty\n"},
         {HEAD UPLINK "peers: {expected: 0}\n", "7: expected must be in the range 1 to 1024\n"},
         {HEAD UPLINK "heartbeats: {name: a}\n", "7: heartbeats must be a list, not a map\n"},
         {HEAD UPLINK "heartbeats: [{every: 1h}]\n",

@@ -32,7 +32,7 @@ static const char *pending_report(struct world *w, struct arena *a)
     return arena_str(a, row.json).p;
 }
 
-static void an_older_node_gets_a_void(void **state)
+static void a_node_that_does_not_accept_probes_gets_a_void(void **state)
 {
     struct world w;
 
@@ -140,7 +140,7 @@ static void a_probe_passes_only_if_a_route_forwards_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_older_node_gets_a_void),
+        cmocka_unit_test(a_node_that_does_not_accept_probes_gets_a_void),
         cmocka_unit_test(probes_that_a_node_misses_do_not_accumulate),
         cmocka_unit_test(an_undelivered_probe_raises_no_alarm),
         cmocka_unit_test(a_withdrawn_probe_does_not_look_like_data_loss),

@@ -8,14 +8,6 @@
     "standby:\n  steps:\n" \
     "  - {notify: [{receiver: own}], delay: 5m}\n" \
     "  - {notify: [{receiver: boss}], delay: 10m}\n"
-#define SUPPORTED SITE_KEY("a") ",\"snooze\":true"
-
-static void setup_supported(struct world *w, const char *federation)
-{
-    static const char *const keys[EDGES_MAX] = {SUPPORTED, SUPPORTED};
-
-    setup_keys(w, 2, federation, keys);
-}
 
 static int act(struct world *w, size_t edge, const char *verb, const char *body)
 {
@@ -50,18 +42,12 @@ static void send_global_ack(struct world *w, int64_t snooze_ms)
                    ",\"next_ms\":-1,\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld,\"snooze_ms\":%lld}]%s",
                    (long long)cluster_net_node(w->net, 0)->now.wall_ms, (long long)snooze_ms,
                    standby_member());
-    for (size_t i = 0; i < w->n; i++) {
-        char *mirrors = xmalloc(2100);
-
+    for (size_t i = 0; i < w->n; i++)
         send_mirror_to(w, i, mirror);
-        (void)snprintf(mirrors, 2100, "%s,\"snooze\":true", w->g[i].mirrors);
-        free(w->g[i].mirrors);
-        w->g[i].mirrors = mirrors;
-    }
     run(w, 3 * MS_PER_S);
 }
 
-static void a_snooze_needs_the_support_of_all_nodes(void **state)
+static void a_snooze_that_is_too_long_is_rejected(void **state)
 {
     struct world w;
 
@@ -69,7 +55,6 @@ static void a_snooze_needs_the_support_of_all_nodes(void **state)
     setup(&w, 2, FEDERATION STANDBY);
     page_on_standby(&w);
     assert_int_equal(act(&w, 0, "snooze", FOR("1y")), 400);
-    assert_int_equal(act(&w, 0, "snooze", FOR("1h")), 409);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     teardown(&w);
 }
@@ -79,7 +64,7 @@ static void a_snooze_survives_a_restart_and_a_plain_acknowledgement(void **state
     struct world w;
 
     (void)state;
-    setup_supported(&w, FEDERATION STANDBY_WITH_FOLLOWUPS "  ack_timeout: 1m\n");
+    setup(&w, 2, FEDERATION STANDBY_WITH_FOLLOWUPS "  ack_timeout: 1m\n");
     page_on_standby(&w);
     assert_int_equal(act(&w, 1, "snooze", FOR("1h")), 200);
     assert_paged(&w, 10 * MS_PER_S, "");
@@ -101,7 +86,7 @@ static void a_snooze_from_the_global_tier_ends_on_standby(void **state)
     struct world w;
 
     (void)state;
-    setup_supported(&w, FEDERATION STANDBY);
+    setup(&w, 2, FEDERATION STANDBY);
     fire(&w, "DiskFull", true);
     run(&w, 2 * MS_PER_S);
     send_global_ack(&w, 3 * MS_PER_MIN);
@@ -118,7 +103,7 @@ static void a_snooze_on_standby_overrides_the_global_tier(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(global_snoozes_ms); n++) {
         struct world w;
 
-        setup_supported(&w, FEDERATION STANDBY);
+        setup(&w, 2, FEDERATION STANDBY);
         fire(&w, "DiskFull", true);
         run(&w, 2 * MS_PER_S);
         send_global_ack(&w, global_snoozes_ms[n]);
@@ -138,7 +123,7 @@ static void a_global_snooze_overrides_an_earlier_standby_period(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
         struct world w;
 
-        setup_supported(&w, FEDERATION STANDBY);
+        setup(&w, 2, FEDERATION STANDBY);
         page_on_standby(&w);
         assert_int_equal(act(&w, 1, verbs[n], FOR("1h")), 200);
         set_partitioned(&w, false);
@@ -153,7 +138,7 @@ static void a_global_snooze_overrides_an_earlier_standby_period(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_snooze_needs_the_support_of_all_nodes),
+        cmocka_unit_test(a_snooze_that_is_too_long_is_rejected),
         cmocka_unit_test(a_snooze_survives_a_restart_and_a_plain_acknowledgement),
         cmocka_unit_test(a_snooze_from_the_global_tier_ends_on_standby),
         cmocka_unit_test(a_snooze_on_standby_overrides_the_global_tier),

@@ -257,7 +257,6 @@ static void snooze_replaces_the_ack_of_an_incident_with_the_same_name(void **sta
 
     fire_for_two_teams(&w, 0, true);
     assert_paged(&w, 70 * MS_PER_S, "sms@0 ");
-    edge_standby(first_edge(&w))->may_snooze = true;
     id[0] = 'f';
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/snooze", id);
     assert_int_equal(request_as(&w, 0, "mia", "POST", path, "{\"duration\":\"3m\"}")->status, 200);
@@ -319,9 +318,9 @@ static void alert_without_a_mirror_is_paged_immediately(void **state)
     teardown(&w);
 }
 
-/* An older global node does not report which alerts belong to an incident. The edge does not page
- * for the alerts that this node has, because they may be acknowledged. */
-static void alerts_known_to_an_older_global_node_are_not_paged(void **state)
+/* A mirror without a hint does not say which alerts belong to its incident. The edge does not page
+ * for the alerts that the global node has, because they may be acknowledged. */
+static void alerts_that_a_mirror_without_a_hint_may_cover_are_not_paged(void **state)
 {
     struct world w;
 
@@ -373,7 +372,8 @@ static void pages_from_unclustered_edges_are_marked_as_duplicates(void **state)
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    w.g[0].streams = "[{\"node\":\"e9\",\"stream\":\"s9\",\"live\":true,\"holder\":\"g1\"}]";
+    w.g[0].streams = "[{\"node\":\"e9\",\"stream\":\"s9\",\"live\":true,\"holder\":\"g1\","
+                     "\"grants\":true}]";
     run(&w, 20 * MS_PER_S);
     set_partitioned(&w, true);
     run(&w, MS_PER_MIN);
@@ -595,7 +595,7 @@ int main(void)
         cmocka_unit_test(alert_not_covered_by_an_ack_is_paged_immediately),
         cmocka_unit_test(exhausted_policy_is_not_restarted),
         cmocka_unit_test(alert_without_a_mirror_is_paged_immediately),
-        cmocka_unit_test(alerts_known_to_an_older_global_node_are_not_paged),
+        cmocka_unit_test(alerts_that_a_mirror_without_a_hint_may_cover_are_not_paged),
         cmocka_unit_test(possible_duplicate_page_is_marked),
         cmocka_unit_test(pages_from_unclustered_edges_are_marked_as_duplicates),
         cmocka_unit_test(restarted_global_node_gets_the_journal_before_the_grant),

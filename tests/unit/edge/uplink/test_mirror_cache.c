@@ -97,18 +97,6 @@ static void wanted_mirror_is_sent_in_full(void **state)
     teardown(&w);
 }
 
-static void downgraded_node_gets_the_offered_mirrors_in_full(void **state)
-{
-    struct world w;
-
-    (void)state;
-    relay_backlog(&w, NULL);
-    assert_int_equal(w.g[1].journals, 3);
-    assert_null(strstr(w.g[1].journal, "offers"));
-    assert_non_null(strstr(w.g[1].journal, MIRROR_OF("i7", "9", "triggered")));
-    teardown(&w);
-}
-
 static void newer_mirror_replaces_the_old_and_older_is_ignored(void **state)
 {
     struct world w;
@@ -523,7 +511,6 @@ int main(void)
         cmocka_unit_test(rejected_mirror_does_not_block_the_others),
         cmocka_unit_test(backlog_is_offered_except_for_acknowledgements),
         cmocka_unit_test(wanted_mirror_is_sent_in_full),
-        cmocka_unit_test(downgraded_node_gets_the_offered_mirrors_in_full),
         cmocka_unit_test(node_gets_missing_mirrors_in_priority_order),
         cmocka_unit_test(only_resolved_mirrors_are_evicted_at_the_limit),
         cmocka_unit_test(mirror_evicted_at_startup_is_deleted_from_the_database),

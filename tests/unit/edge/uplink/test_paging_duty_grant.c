@@ -549,8 +549,7 @@ static void split_ends_with_the_node_of_the_first_edge(void **state)
     assert_true(grant(2, 45000));
 }
 
-/* e1 has no cluster or runs an older version, so it would keep granting another node forever unless
- * e2 follows it. */
+/* e1 has no cluster, so it would keep granting another node forever unless e2 follows it. */
 static void edge_known_only_through_global_nodes_is_followed(void **state)
 {
     struct edge_duty_other silent = {.node = "e1", .holder = "g1"};

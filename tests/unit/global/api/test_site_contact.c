@@ -23,7 +23,8 @@ static void send_heartbeat(struct world *w, const char *fields)
 {
     char body[1024];
 
-    (void)snprintf(body, sizeof(body), "{\"v\":1,\"stream\":\"" UUID_A "\",\"epoch\":1%s}", fields);
+    (void)snprintf(body, sizeof(body),
+                   "{\"v\":1,\"stream\":\"" UUID_A "\",\"epoch\":1," PROTOCOL_MEMBER "%s}", fields);
     (void)world_post(w, fra_e1, "heartbeats", body);
 }
 

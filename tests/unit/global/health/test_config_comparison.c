@@ -273,29 +273,19 @@ static const char *own_mirror(struct world *w)
         .p;
 }
 
-static void plain_hashes_are_published_only_for_an_older_node(void **state UNUSED)
+static void published_hashes_depend_on_the_cluster_secret(void **state UNUSED)
 {
-    char plain[64], older[sizeof(plain) + 2], keyed[256];
+    char plain[16], keyed[256];
     struct world w;
 
-    (void)snprintf(plain, sizeof(plain), "\"files\":\"%08x%08x\"", (uint32_t)xxh64("db.yml", 6, 0),
-                   (uint32_t)xxh64(TEAM, strlen(TEAM), 0));
-    (void)snprintf(older, sizeof(older), "{%s}", plain);
+    (void)snprintf(plain, sizeof(plain), "%08x", (uint32_t)xxh64(TEAM, strlen(TEAM), 0));
     world_init_config(&w, "g1", BASE);
     reload(&w, BASE, TEAM);
     (void)snprintf(keyed, sizeof(keyed), "%s", own_mirror(&w));
-    assert_null(strstr(keyed, plain + strlen("\"files\":\"12345678")));
+    assert_lacks(keyed, plain);
 
     heartbeat_with_last_contact(&w, fra_e1, UUID_A, "g1", 0);
-    relay_mirror_body(&w, "g2", 1, "node/files", older);
-    assert_contains(own_mirror(&w), plain);
-    assert_string_equal(findings(&w), "[g2 not compared]");
-    reload(&w, BASE, TEAM "teams: [{name: pg, owns: [alertname=A]}]\n");
-    assert_string_equal(findings(&w), "[db.yml: g1 differs from g2][g2 not compared]");
-
-    reload(&w, BASE, TEAM);
-    relay_mirror_body(&w, "g2", 2, "node/files", keyed);
-    assert_string_equal(own_mirror(&w), keyed);
+    relay_mirror_body(&w, "g2", 1, "node/files", keyed);
     assert_string_equal(findings(&w), "");
 
     w.secret = "another secret of the cluster";
@@ -315,7 +305,7 @@ int main(void)
         cmocka_unit_test(edges_are_compared_within_their_group),
         cmocka_unit_test(an_edge_that_only_one_node_reaches_is_reported_once),
         cmocka_unit_test(edges_of_other_releases_are_not_compared),
-        cmocka_unit_test(plain_hashes_are_published_only_for_an_older_node),
+        cmocka_unit_test(published_hashes_depend_on_the_cluster_secret),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

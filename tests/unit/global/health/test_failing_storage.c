@@ -75,7 +75,7 @@ static void the_alarm_pages_again_if_no_peer_takes_over(void **state)
     world_clear(&w);
 }
 
-/* An edge of an older release leaves paging duty with the failing node. */
+/* The edge leaves paging duty with the failing node. */
 static void pages_that_cannot_be_replicated_raise_no_alarm(void **state)
 {
     struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);

@@ -174,6 +174,7 @@ static void store_keeps_working_if_the_schema_upgrade_fails(void **state)
     store_bench_work(b);
     assert_int_equal(store_bench_close(b), 0);
     store_bench_to_schema_1(b);
+    store_bench_set_format(b, STORE_SCHEMA); /* Only the table remains to be converted. */
     crash_vfs_set_fault(CRASH_VFS_FULL);
     store_bench_open(b);
     check_rows(b, 1, 20);

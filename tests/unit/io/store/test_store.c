@@ -546,7 +546,7 @@ static void schema_1_is_readable_and_upgraded_by_the_first_commit(void **state)
     assert_int_equal(run_sql(b, INDEXES), 1);
     check_against_model(b, model);
     assert_false(b->opening.regressed);
-    assert_int_equal(run_sql(b, "PRAGMA user_version"), 2);
+    assert_int_equal(run_sql(b, "PRAGMA user_version"), STORE_SCHEMA);
     assert_int_equal(run_sql(b, INDEXES), 0);
 }
 
@@ -576,10 +576,10 @@ static void newer_schema_is_rejected_and_left_unmodified(void **state)
     store_bench_open(b);
     put_and_work(b, 1, 5);
     assert_int_equal(store_bench_close(b), 0);
-    run_sql(b, "PRAGMA user_version=3");
+    run_sql(b, "PRAGMA user_version=1000");
     assert_int_equal(stat(path, &before), 0);
     assert_int_equal(store_bench_try_open(b, &err), -ENOTSUP);
-    assert_non_null(strstr(err.text, "schema version 3"));
+    assert_non_null(strstr(err.text, "schema version 1000"));
     assert_int_equal(stat(path, &after), 0);
     assert_int_equal(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
     assert_int_equal(before.st_size, after.st_size);

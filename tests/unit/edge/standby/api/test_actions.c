@@ -64,7 +64,7 @@ static void peers_ignore_an_ack_without_a_valid_signature(void **state)
     assert_int_equal(request_as(&w, 1, "eve", "POST", path, "")->status, 200);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     teardown(&w);
-    /* An older global tier does not send a site key. */
+    /* A global node without a cluster secret sends no site key. */
     setup_keys(&w, 2, FEDERATION STANDBY, NULL);
     set_partitioned(&w, true);
     fire(&w, "DiskFull", true);

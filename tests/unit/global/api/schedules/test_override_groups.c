@@ -215,8 +215,8 @@ static void a_member_that_arrives_after_the_cancellation_is_canceled(void **stat
     world_clear(&w);
 }
 
-/* An older node drops the fields that it does not know, and cancels only one override. */
-static void an_older_node_does_not_break_up_or_cancel_a_group(void **state)
+/* The cancellation does not name the group, so it applies to only one override. */
+static void a_cancellation_without_the_group_leaves_its_other_members(void **state)
 {
     struct world w;
 
@@ -280,7 +280,7 @@ static void an_absence_without_shifts_is_validated_and_authorized(void **state)
     IN_GROUP ",\"instead_of\":\"cleo\",\"away_from_ms\":1701043200000," \
              "\"away_until_ms\":1701648000000"
 
-static void an_absence_from_an_older_node_counts(void **state)
+static void an_absence_without_its_own_record_counts(void **state)
 {
     struct world w;
 
@@ -353,11 +353,11 @@ int main(void)
         cmocka_unit_test(a_group_is_saved_completely_or_not_at_all),
         cmocka_unit_test(canceling_keeps_the_shifts_that_have_ended),
         cmocka_unit_test(a_member_that_arrives_after_the_cancellation_is_canceled),
-        cmocka_unit_test(an_older_node_does_not_break_up_or_cancel_a_group),
+        cmocka_unit_test(a_cancellation_without_the_group_leaves_its_other_members),
         cmocka_unit_test(an_absence_lasts_beyond_its_last_shift_and_can_be_canceled),
         cmocka_unit_test(booking_an_absence_again_adds_its_new_substitutes),
         cmocka_unit_test(an_absence_without_shifts_is_validated_and_authorized),
-        cmocka_unit_test(an_absence_from_an_older_node_counts),
+        cmocka_unit_test(an_absence_without_its_own_record_counts),
         cmocka_unit_test(the_team_is_notified_of_a_conflict_and_reminded_a_day_before),
         cmocka_unit_test(a_step_that_names_the_absent_user_is_reported_a_day_before),
     };

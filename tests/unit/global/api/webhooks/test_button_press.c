@@ -192,8 +192,6 @@ static void a_replay_does_not_extend_a_snooze(void **state UNUSED)
 
     start_paged(&w, CONFIG);
     t = latest_token(&w);
-    assert_answer(&w, press(&w, ANN, 's', t), 200, "supports snoozing");
-    (void)world_heartbeat(&w, fra_e1, UUID_A, 1, ",\"snooze\":true");
     assert_answer(&w, press(&w, ANN, 's', t), 200,
                   "Snoozed by ann for 1h. The snooze ends if the incident resolves.");
     run(&w, 59 * MS_PER_MIN);

@@ -126,9 +126,6 @@ static void a_reply_snoozes_the_incident(void **state)
 
     (void)state;
     setup(&w, CONFIG("{receiver: sms}"));
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), "snooze 2h"), 200,
-                  "Nothing was snoozed: edge e1 at fra1");
-    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"snooze\":true");
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "ack, snooze"), 200, "Reply with a duration");
     assert_answer(&w, TEXT(&w, ANN, SM("3"), "snooze 1y"), 200, "maximum 7 days");
     assert_false(incident_acked(newest(&w)));
@@ -356,18 +353,16 @@ static void a_reply_renews_the_ack_of_a_reopened_incident(void **state UNUSED)
 
 static bool merge_opt_out(struct world *w, int version, bool stopped)
 {
-    struct json_object *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
     char text[128];
-    bool changed;
 
     (void)snprintf(
         text, sizeof(text),
         "{\"opt_outs\":[{\"name\":\"ann\",\"checksum\":1,\"version\":%d,\"stopped\":%s}]}", version,
         stopped ? "true" : "false");
-    assert_int_equal(json_parse_object(str_from(text), &o, NULL), 0);
-    changed = opt_outs_merge(global_of_world(w), json_object_object_get(o, "opt_outs"));
-    json_object_put(o);
-    return changed;
+    assert_int_equal(json_view_parse_object(str_from(text), a, &o, NULL), 0);
+    return opt_outs_merge(global_of_world(w), json_view_find(o, STR("opt_outs")));
 }
 
 static void an_older_stop_from_another_node_does_not_undo_a_start(void **state UNUSED)

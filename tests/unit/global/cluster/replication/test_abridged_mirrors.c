@@ -275,25 +275,6 @@ static void every_edge_receives_full_mirrors_during_a_known_partition(void **sta
     pair_free(p);
 }
 
-/* An older node would keep the abridged form and ignore the full one. */
-static void mirrors_are_not_abridged_while_a_node_runs_an_older_release(void **state)
-{
-    struct world w;
-
-    (void)state;
-    open_alone(&w, TWO_NODE_CONFIG);
-    relay_mirror_body(&w, "g2", 1, "node", "{\"owners\":\"0000000000000001\",\"duty\":[]}");
-    assert_int_equal(poll_everywhere(&w), 0);
-    relay_mirror_body(&w, "g2", 2, "node",
-                      "{\"owners\":\"0000000000000001\",\"duty\":[],\"abridged_mirrors\":true}");
-    assert_int_equal(poll_everywhere(&w), SITES);
-    /* That release would mistake the part for one site for the whole answer. */
-    (void)incident_request(&w, newest(&w), "ack", "");
-    (void)poll_everywhere(&w);
-    assert_non_null(strstr(edges[ABRIDGED].mirrors, edges[FULL].uuid));
-    world_clear(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,7 +286,6 @@ int main(void)
         cmocka_unit_test(an_abridged_mirror_carries_an_ack_across_a_new_partition),
         cmocka_unit_test(the_part_of_a_manual_resolution_pages_for_no_other_site),
         cmocka_unit_test(every_edge_receives_full_mirrors_during_a_known_partition),
-        cmocka_unit_test(mirrors_are_not_abridged_while_a_node_runs_an_older_release),
     };
 
     return cmocka_run_group_tests(tests, NULL, forget_mirrors);

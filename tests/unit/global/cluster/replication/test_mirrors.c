@@ -217,7 +217,7 @@ static void test_all_live_edges_of_a_site_must_confirm(void **state)
     assert_true(mirror_confirmed(g, STR("i1")));
     (void)world_post(&w, fra_e2, "heartbeats",
                      "{\"v\":1,\"stream\":\"" UUID_B
-                     "\",\"epoch\":1,\"holder\":\"g1\",\"granter\":\"e1\"}");
+                     "\",\"epoch\":1,\"holder\":\"g1\",\"granter\":\"e1\"," PROTOCOL_MEMBER "}");
     assert_false(mirror_confirmed(g, STR("i1")));
     (void)poll(&w, fra_e2, UUID_B, 1, 1);
     assert_true(mirror_confirmed(g, STR("i1")));
@@ -264,14 +264,7 @@ static void test_database_loss_raises_the_epoch(void **state)
     id = poll(&w, fra_e1, UUID_A, 5, 77);
     /* The mirrors of the new epoch are not committed yet. */
     assert_answer(&w, id, 200, "\"epoch\":6,\"mirrors\":[]");
-    /* An older edge replaces its copy with any mirror of a newer epoch. The response is delayed so
-     * that the edge can first return the mirrors that this node has lost. */
     id = poll(&w, fra_e1, UUID_A, 6, 0);
-    assert_int_equal(world_status(&w, id), 0);
-    world_run_to(&w, w.now.mono_ms + POLL_HOLD_AFTER_EPOCH_MS);
-    assert_answer(&w, id, 200, "\"origin\":\"g1\",\"epoch\":6,\"ver\":");
-    id = world_request(&w, fra_e1, "GET", "/federation/v1/directives",
-                       "stream=" UUID_A "&epoch=6&since=0&kinds=mirror", "");
     assert_answer(&w, id, 200, "\"origin\":\"g1\",\"epoch\":6,\"ver\":");
     world_restart(&w);
     assert_int_equal(mirrors_epoch(world_global(&w)), 6);

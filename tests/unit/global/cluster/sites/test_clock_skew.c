@@ -151,28 +151,6 @@ static void one_of_several_edges_cannot_claim_a_majority(void **state)
     world_clear(&w);
 }
 
-/* Edges of an earlier version report the clocks of their alert senders. */
-static void the_clocks_of_alert_senders_are_ignored(void **state)
-{
-    char more[256];
-    struct world w;
-
-    (void)state;
-    setup(&w);
-    for (int tens = 0; tens < 12; tens++) {
-        (void)snprintf(more, sizeof(more),
-                       ",\"wall_ms\":%ld,\"sources\":[{\"name\":\"00000000000000a1\",\"ahead_ms\":"
-                       "-600000},{\"name\":\"00000000000000b2\",\"ahead_ms\":-600000}]",
-                       w.now.wall_ms);
-        (void)world_heartbeat(&w, fra_e1, UUID_A, 0, more);
-        (void)world_heartbeat(&w, ams_e1, UUID_C, 0, more);
-        advance(&w, 10 * MS_PER_S);
-    }
-    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
-    assert_int_equal(count(&w), 0);
-    world_clear(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,7 +160,6 @@ int main(void)
         cmocka_unit_test(a_single_edge_cannot_correct_the_nodes_clock),
         cmocka_unit_test(a_single_edge_and_another_global_node_correct_the_nodes_clock),
         cmocka_unit_test(one_of_several_edges_cannot_claim_a_majority),
-        cmocka_unit_test(the_clocks_of_alert_senders_are_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -239,7 +239,8 @@ static void test_heartbeats_report_the_holder_and_live_nodes(void **state)
     (void)state;
     world_init(&w);
     (void)world_post(&w, fra_e2, "heartbeats",
-                     "{\"v\":1,\"stream\":\"" UUID_B "\",\"epoch\":1,\"holder\":\"g2\","
+                     "{\"v\":1,\"stream\":\"" UUID_B "\"," PROTOCOL_MEMBER
+                     ",\"epoch\":1,\"holder\":\"g2\","
                      "\"globals\":[{\"name\":\"g2\",\"heard_ms\":24000},"
                      "{\"name\":\"g3\",\"heard_ms\":26000}]}");
     g = world_global(&w);
@@ -270,7 +271,7 @@ static void test_heartbeats_report_the_granting_edge(void **state)
     world_init(&w);
     (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     site = site_find(world_global(&w), STR("fra1"));
-    assert_str_eq(duty_granter(site), ""); /* Older edges do not report a granter. */
+    assert_str_eq(duty_granter(site), ""); /* The heartbeat has named no granter. */
     (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"granter\":\"e9\"");
     assert_str_eq(duty_granter(site), "e9");
     (void)world_heartbeat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"e2\"");

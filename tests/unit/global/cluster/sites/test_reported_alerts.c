@@ -169,7 +169,8 @@ static void test_a_released_report_stays_released(void **state)
         assert_answer(&w,
                       world_post(&w, fra_e2, "heartbeats",
                                  "{\"v\":1,\"stream\":\"" UUID_B
-                                 "\",\"epoch\":1,\"high\":2,\"settled\":false}"),
+                                 "\",\"epoch\":1,\"high\":2,\"settled\":false," PROTOCOL_MEMBER
+                                 "}"),
                       200, "token");
         assert_false(keeps_incident_open(&w));
         world_run_to(&w, w.now.mono_ms + 200000);
@@ -238,7 +239,7 @@ static void test_unsettled_stream_releases_nothing(void **state)
     assert_answer(&w,
                   world_post(&w, fra_e2, "heartbeats",
                              "{\"v\":1,\"stream\":\"" UUID_B
-                             "\",\"epoch\":1,\"high\":2,\"settled\":false}"),
+                             "\",\"epoch\":1,\"high\":2,\"settled\":false," PROTOCOL_MEMBER "}"),
                   200, "token");
     world_run_to(&w, t + 95000);
     assert_true(keeps_incident_open(&w));

@@ -24,7 +24,7 @@ static void send_heartbeat(struct world *w, struct peer peer, struct incarnation
 
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":%lu,"
-                   "\"settled\":%s,\"firing\":0,\"holder\":\"\"}",
+                   "\"settled\":%s,\"firing\":0,\"holder\":\"\"," PROTOCOL_MEMBER "}",
                    l.uuid, high, settled ? "true" : "false");
     assert_answer(w, world_post(w, peer, "heartbeats", body), 200, "token");
 }

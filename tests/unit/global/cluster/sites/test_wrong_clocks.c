@@ -28,7 +28,7 @@ static void send_heartbeats(struct cluster_pair *p, struct peer edge, int64_t ah
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
                    "\"settled\":true,\"firing\":0,\"holder\":\"g1\",\"granter\":\"\","
-                   "\"wall_ms\":%ld}",
+                   "\"wall_ms\":%ld," PROTOCOL_MEMBER "}",
                    UUID_A, p->v[1].now.wall_ms + ahead_ms);
     (void)world_post(&p->v[1], edge, "heartbeats", body);
 }

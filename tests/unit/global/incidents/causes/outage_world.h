@@ -92,7 +92,7 @@ static inline struct incident *named(struct world *w, const char *title)
 
 static inline uint64_t act(struct world *w, const char *title, const char *verb, const char *body)
 {
-    (void)world_heartbeat(w, fra_e1, UUID_A, 0, ",\"snooze\":true");
+    (void)world_heartbeat(w, fra_e1, UUID_A, 0, "");
     return incident_request(w, named(w, title), verb, body);
 }
 

@@ -369,13 +369,17 @@ static void impossible_requests_get_a_clear_error(void **state UNUSED)
     world_clear(&w);
 }
 
-static void an_older_global_node_prevents_attaching(void **state UNUSED)
+static void attaching_works_if_a_configured_node_has_never_started(void **state UNUSED)
 {
     struct world w;
+    uint64_t request;
 
     start_outage(&w, COMPANY TWO_NODES);
-    assert_answer(&w, attach(&w, "Switch", "Shop", ""), 409,
-                  "g2 has not reported that it supports attaching");
+    request = attach(&w, "Switch", "Shop", "");
+    run(&w, 10);
+    assert_in_range(world_status(&w, request), 200, 202);
+    assert_contains(world_answer(&w, request)->body, "\"attached\":1");
+    assert_true(incident_has_ack(named(&w, "Shop")));
     world_clear(&w);
 }
 
@@ -432,7 +436,7 @@ int main(void)
         cmocka_unit_test(a_release_pages_the_person_who_is_on_call_then),
         cmocka_unit_test(snoozed_and_requested_incidents_are_skipped_and_named),
         cmocka_unit_test(impossible_requests_get_a_clear_error),
-        cmocka_unit_test(an_older_global_node_prevents_attaching),
+        cmocka_unit_test(attaching_works_if_a_configured_node_has_never_started),
         cmocka_unit_test(digests_and_webhooks_name_the_cause),
     };
 

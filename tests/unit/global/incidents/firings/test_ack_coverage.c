@@ -529,7 +529,7 @@ static void the_next_node_continues_a_run(void **state)
     world_clear(&b);
 }
 
-/* g2 runs an older release, which replicates both its own acks and those of other nodes without the
+/* The mirror of g2 is shortened, so it has both its own acks and those of other nodes without the
  * stream positions that they cover. */
 static void an_ack_without_positions_covers_everything(void **state)
 {

@@ -134,6 +134,8 @@ static void refire_at_first_edge(struct world *w, bool second_edge_is_up)
     }
     day = w->now.wall_ms / MS_PER_S;
     send_episode(w, fra_e1, UUID_A, 2, 1, 1, 1, day);
+    if (second_edge_is_up) /* The resolve makes the node probe the second edge, which responds. */
+        (void)world_heartbeat(w, fra_e2, UUID_B, 1, "");
     advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_S);
     if (second_edge_is_up)
         (void)world_heartbeat(w, fra_e2, UUID_B, 1, "");

@@ -289,8 +289,8 @@ static void a_new_firing_starts_a_finished_policy_again(void **state UNUSED)
     assert_int_equal(w.sent.n, 4);
 }
 
-/* The rows of an older edge have no ages, so their wall times show the gap within an outage. */
-static void the_backlog_of_an_older_edge_shows_a_long_gap(void **state UNUSED)
+/* The rows have no ages, so their wall times show the gap within an outage. */
+static void a_backlog_without_ages_shows_a_long_gap(void **state UNUSED)
 {
     char row[256];
 
@@ -395,7 +395,7 @@ int main(void)
         TEST(the_last_replica_ends_the_doubt),
         TEST(a_forced_resolve_lasts_as_long_as_the_firing),
         TEST(a_new_firing_starts_a_finished_policy_again),
-        TEST(the_backlog_of_an_older_edge_shows_a_long_gap),
+        TEST(a_backlog_without_ages_shows_a_long_gap),
         TEST(a_page_for_a_second_alert_awaits_its_answer_during_a_gap),
         TEST(an_answer_covers_exactly_the_alerts_in_its_view),
         TEST(a_view_of_many_alerts_uses_cursors),

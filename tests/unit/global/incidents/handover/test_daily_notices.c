@@ -95,7 +95,6 @@ static void the_user_on_call_gets_one_list_of_old_answered_alerts(void **state)
     (void)state;
     start(&w, STANDARD);
     (void)fire(&w, 2, "Snoozed", "db");
-    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"snooze\":true");
     (void)incident_request(&w, newest(&w), "snooze", "{\"duration\":\"20h\"}");
     (void)incident_request(&w, fire(&w, 3, "Forced", "plat"), "resolve", "{\"force\":true}");
     (void)incident_request(&w, fire(&w, 4, "Foreign", "other"), "ack", "{}");

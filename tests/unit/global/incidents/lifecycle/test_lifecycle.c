@@ -386,7 +386,8 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         send_alert_at(&w, fra_e1, UUID_A, 2, false, ended_ms);
         i = world_report(&w, UUID_A, 1)->incident;
         assert_int_equal(i->facts.resolved, !stale_edge_returns);
-        advance_with_duty(&w, ams_e1, UUID_C, 10000);
+        /* The stale edge still counts, because its probe has not timed out yet. */
+        advance_with_duty(&w, ams_e1, UUID_C, stale_edge_returns ? 2000 : 10000);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, ended_ms + cases[n / 2].pause_ms);
         tick(&w);
         i = world_report(&w, UUID_C, 1)->incident;

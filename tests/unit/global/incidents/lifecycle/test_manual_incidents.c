@@ -527,7 +527,7 @@ static struct cluster_pair *two_of_three_nodes(void)
     struct cluster_pair *p = pair_new(THREE_NODES, NULL);
 
     for (int n = 0; n < 2; n++)
-        relay_mirror_body(&p->v[n], "g3", 1, "node", "{\"duty\":[],\"manual_incidents\":true}");
+        relay_mirror_body(&p->v[n], "g3", 1, "node", "{\"duty\":[]," PROTOCOL_MEMBER "}");
     return p;
 }
 
@@ -571,15 +571,16 @@ static void one_of_two_remaining_nodes_takes_over(void **state UNUSED)
     assert_true(takeovers > 0);
 }
 
-static void a_node_without_support_blocks_creation(void **state UNUSED)
+static void creation_works_if_a_configured_node_has_never_started(void **state UNUSED)
 {
     struct world w;
+    uint64_t request;
 
     world_init_config(&w, "g1", PAIR_CONFIG);
-    relay_mirror_body(&w, "g2", 1, "node", "{\"duty\":[],\"snooze\":true}");
-    assert_answer(&w, create(&w, TO_TEAM), 409, "global node g2 has not reported");
-    relay_mirror_body(&w, "g2", 2, "node", "{\"duty\":[],\"manual_incidents\":true}");
-    (void)create(&w, TO_TEAM);
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
+    request = create(&w, TO_TEAM);
+    run(&w, 10 * MS_PER_S);
+    assert_in_range(world_status(&w, request), 200, 202);
     assert_int_equal(pages_to(&w, PAGER), 1);
     world_clear(&w);
 }
@@ -635,7 +636,7 @@ int main(void)
         cmocka_unit_test(an_ack_is_confirmed_without_paging_duty),
         cmocka_unit_test(an_ack_does_not_wait_for_an_unreachable_node),
         cmocka_unit_test(one_of_two_remaining_nodes_takes_over),
-        cmocka_unit_test(a_node_without_support_blocks_creation),
+        cmocka_unit_test(creation_works_if_a_configured_node_has_never_started),
         cmocka_unit_test(the_response_names_the_receiver_that_is_paged),
         cmocka_unit_test(paging_resumes_when_a_silence_expires),
     };

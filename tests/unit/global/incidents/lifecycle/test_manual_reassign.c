@@ -205,7 +205,7 @@ static void reassignment_cancels_the_previous_recipients_rules(void **state)
 }
 
 /* The assignee has already been paged, so a new run would only postpone the next step. */
-static void the_assignment_of_an_older_release_begins_no_run(void **state UNUSED)
+static void an_assignment_without_begins_run_continues_the_run(void **state UNUSED)
 {
     struct cluster_pair *p = paged_pair();
     struct world *g2 = &p->v[1];
@@ -322,7 +322,7 @@ int main(void)
         cmocka_unit_test(a_reassignment_survives_a_restart_and_a_reload),
         cmocka_unit_test(an_assigned_user_is_paged_before_the_first_step),
         cmocka_unit_test(reassignment_cancels_the_previous_recipients_rules),
-        cmocka_unit_test(the_assignment_of_an_older_release_begins_no_run),
+        cmocka_unit_test(an_assignment_without_begins_run_continues_the_run),
         cmocka_unit_test(an_unreachable_assignee_does_not_delay_the_policy),
         cmocka_unit_test(a_returning_node_learns_that_the_acker_was_paged),
         cmocka_unit_test(concurrent_reassignments_converge),

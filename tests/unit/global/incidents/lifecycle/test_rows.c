@@ -7,7 +7,7 @@
 #define SITE_ROW "{\"heard_ms\":1699999990000}"
 #define STREAM_ROW \
     "{\"site\":\"fra1\",\"group\":\"main\",\"node\":\"e1\",\"epoch\":2,\"cursor\":40," \
-    "\"live\":[50,60],\"silent\":true,\"silence_order\":3}"
+    "\"live\":[50,60],\"silent\":true,\"silence_order\":3," PROTOCOL_MEMBER "}"
 #define REPORT_HEAD \
     "{\"epoch\":2,\"seq\":39,\"episode\":7,\"state\":\"firing\",\"reason\":\"open\"," \
     "\"suppressed\":\"silence:1\",\"labels\":{\"alertname\":\"Disk \\u003cfull\\u003e\"," \
@@ -17,7 +17,8 @@
 #define ACKS_KNOWN "{\"" UUID_A "\":[2,30,35,36]}"
 
 static const char full[] =
-    "{\"v\":1,\"dedup_key\":\"" SECRET "\",\"generation\":2,\"team\":\"plat\",\"owner\":3,"
+    "{\"v\":1,\"dedup_key\":\"" SECRET
+    "\",\"generation\":2,\"gaps\":1,\"run_gaps\":1,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"owners\":\"00ff00ff00ff00ff\",\"linked\":true,\"rule\":\"wide\","
     "\"title\":\"Disk \\u003cfull\\u003e\",\"system\":{\"alertname\":\"TocsinSiteSilent\","
     "\"site\":\"fra1\"},\"system_summary\":\"no word\",\"system_over\":true,"
@@ -184,9 +185,7 @@ static void rows_are_written_as_they_were_read(void **state)
         assert_written(&o, GLOBAL_ROW_REPORT, key, reports[n]);
     }
     assert_written(&o, GLOBAL_ROW_INCIDENT, one, MINIMAL_ROW("1"));
-    /* The outlived ack implies an End fact. */
-    assert_written(&o, GLOBAL_ROW_INCIDENT, two,
-                   arena_fmt(w.arena, "{\"gaps\":1,\"run_gaps\":1,%s", full + 1).p);
+    assert_written(&o, GLOBAL_ROW_INCIDENT, two, full);
     /* This incident has no state to replicate yet. */
     assert_null(mirror_find(global_of_world(&w), STR("g1"), str_from(one)));
     assert_same_object(

@@ -182,7 +182,6 @@ static void answer_many(const char *verb, const char *body)
     for (uint64_t fp = 2; fp <= MANY; fp++)
         fire(fp, fp % 2 != 0 ? SILENCED : "");
     run(5 * MS_PER_S);
-    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"snooze\":true");
     act(verb, body);
     run(WINDOW_MS);
     assert_int_equal(PAGES, 1);

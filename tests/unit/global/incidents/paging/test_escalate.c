@@ -307,7 +307,7 @@ static void a_duty_term_survives_a_restart_of_the_granting_edge(void **state)
     }
     (void)world_post(&w, ams_e1, "heartbeats",
                      "{\"v\":1,\"stream\":\"" UUID_B "\",\"epoch\":1,\"boot\":\"a0\",\"high\":0,"
-                     "\"settled\":true,\"firing\":0,\"holder\":\"\"}");
+                     "\"settled\":true,\"firing\":0,\"holder\":\"\"," PROTOCOL_MEMBER "}");
     assert_int_equal(escalate_pager(global_of_world(&w), newest(&w), &winner), PAGER_OTHER);
     for (int n = 0; n < 3; n++) {
         grant(&w, fra_e1, UUID_A);

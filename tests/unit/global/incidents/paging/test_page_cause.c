@@ -31,7 +31,6 @@ static void each_end_of_an_answer_has_its_own_sentence(void **state UNUSED)
     struct world w;
 
     start_paged(&w, CONFIG);
-    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"snooze\":true");
     (void)incident_request(&w, newest(&w), "snooze", "{\"duration\":\"5m\"}");
     expect_page(&w, 5 * MS_PER_MIN, "The snooze has ended.");
     act(&w, "escalate");

@@ -18,14 +18,8 @@
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 #define FOR(duration) "{\"duration\":\"" duration "\"}"
 
-static void report_support(struct world *w)
-{
-    (void)world_heartbeat(w, fra_e1, UUID_A, 0, ",\"snooze\":true");
-}
-
 static uint64_t snooze(struct world *w, const char *body)
 {
-    report_support(w);
     return incident_request(w, newest(w), "snooze", body);
 }
 
@@ -305,7 +299,6 @@ static void matchers_select_acknowledged_incidents_too(void **state)
     (void)state;
     setup(&w, ONE_NODE(""));
     (void)incident_action_as(&w, "bob", "ack");
-    report_support(&w);
     assert_answer(&w,
                   web(&w, "POST", "/api/v1/incidents/acts", "",
                       "{\"act\":\"snooze\",\"matchers\":[\"alertname=A\"],\"with\":" FOR("5m") "}"),
@@ -314,42 +307,18 @@ static void matchers_select_acknowledged_incidents_too(void **state)
     world_clear(&w);
 }
 
-static void an_older_edge_prevents_a_snooze(void **state)
+static void a_snooze_works_if_a_configured_node_has_never_started(void **state UNUSED)
 {
     struct world w;
+    uint64_t request;
 
-    (void)state;
-    setup(&w, ONE_NODE(""));
-    assert_answer(&w, incident_request(&w, newest(&w), "snooze", FOR("1h")), 409,
-                  "edge e1 at fra1");
-    assert_false(incident_has_ack(newest(&w)));
-    report_support(&w);
-    world_restart(&w); /* The report is stored, because the site may become unreachable. */
-    (void)incident_request(&w, newest(&w), "snooze", FOR("1h"));
-    assert_true(incident_has_ack(newest(&w)));
-
-    /* An older edge stops counting once it is silent while another edge of the site is live. */
-    (void)world_heartbeat(&w, (struct peer){"fra1", "e2"}, UUID_B, 0, "");
-    assert_answer(&w, snooze(&w, FOR("1h")), 409, "edge e2 at fra1");
-    run(&w, 2 * MS_PER_MIN);
-    assert_answer(&w, snooze(&w, FOR("1h")), 200, "true");
-    world_clear(&w);
-}
-
-static void an_older_global_node_prevents_a_snooze(void **state)
-{
-    struct world w;
-
-    (void)state;
     setup(&w, TWO_NODES);
-    assert_answer(&w, snooze(&w, FOR("1h")), 409, "global node g2");
-    relay_mirror_body(&w, "g2", 1, "node", "{\"duty\":[]}");
-    assert_answer(&w, snooze(&w, FOR("1h")), 409, "global node g2");
-    relay_mirror_body(&w, "g2", 2, "node", "{\"duty\":[],\"snooze\":true}");
-    world_restart(&w);
-    grant(&w, fra_e1, UUID_A);
-    (void)snooze(&w, FOR("1h"));
+    request = snooze(&w, FOR("2m"));
+    run(&w, 10 * MS_PER_S);
+    assert_in_range(world_status(&w, request), 200, 202);
     assert_true(incident_has_ack(newest(&w)));
+    run(&w, 2 * MS_PER_MIN);
+    assert_int_equal(restarts(&w), 1);
     world_clear(&w);
 }
 
@@ -435,24 +404,6 @@ static void an_acknowledgement_after_the_end_is_not_affected(void **state)
     world_clear(&w);
 }
 
-static void a_snooze_ends_after_the_paging_node_is_rolled_back(void **state UNUSED)
-{
-    struct world w;
-
-    setup(&w, TWO_NODES);
-    relay_mirror_body(&w, "g2", 1, "node", "{\"duty\":[],\"snooze\":true}");
-    (void)snooze(&w, FOR("2m"));
-    relay_mirror_body(&w, "g2", 2, "node", "{\"duty\":[\"fra1\"]}");
-    for (int tens = 0; tens < 14; tens++) {
-        assert_true(tens >= 12 || incident_has_ack(newest(&w)));
-        heartbeat_with_last_contact(&w, fra_e1, UUID_A, "g2", 0);
-        advance(&w, 10 * MS_PER_S);
-    }
-    assert_false(incident_has_ack(newest(&w)));
-    assert_int_equal(restarts(&w), 0);
-    world_clear(&w);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -467,12 +418,10 @@ int main(void)
         cmocka_unit_test(a_snooze_leaves_out_an_alert_whose_firing_has_ended),
         cmocka_unit_test(a_snooze_outlasts_a_flap),
         cmocka_unit_test(matchers_select_acknowledged_incidents_too),
-        cmocka_unit_test(an_older_edge_prevents_a_snooze),
-        cmocka_unit_test(an_older_global_node_prevents_a_snooze),
+        cmocka_unit_test(a_snooze_works_if_a_configured_node_has_never_started),
         cmocka_unit_test(a_snooze_survives_a_failover_and_a_database_loss),
         cmocka_unit_test(a_snooze_from_standby_ends_on_time),
         cmocka_unit_test(an_acknowledgement_after_the_end_is_not_affected),
-        cmocka_unit_test(a_snooze_ends_after_the_paging_node_is_rolled_back),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

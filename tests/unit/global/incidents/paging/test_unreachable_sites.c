@@ -284,7 +284,7 @@ static void assign_duty(struct cluster_pair *p, struct peer edge, const char *uu
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"settled\":true,"
                    "\"holder\":\"g%d\",\"globals\":[{\"name\":\"g1\",\"heard_ms\":0},"
-                   "{\"name\":\"g2\",\"heard_ms\":0}]}",
+                   "{\"name\":\"g2\",\"heard_ms\":0}]," PROTOCOL_MEMBER "}",
                    uuid, holder + 1);
     grant(&p->v[holder], edge, uuid);
     for (int n = 0; n < 2; n++)

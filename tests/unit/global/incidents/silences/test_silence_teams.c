@@ -311,10 +311,10 @@ static void a_silence_recovered_from_an_edge_survives_a_restart(void **state)
     world_clear(&lost);
 }
 
-/* ---- Older versions, which do not record teams ---- */
+/* ---- Stored silences without a record of their teams ---- */
 
 /* Returns the mirror body of a silence created by pat. The string is valid until the next call. */
-static const char *old_mirror(const char *annotations, const char *copies)
+static const char *mirror_without_teams(const char *copies)
 {
     static char body[1024];
 
@@ -322,41 +322,13 @@ static const char *old_mirror(const char *annotations, const char *copies)
                    "{\"v\":1,\"id\":\"" OLD_ID "\",\"sets\":[[[\"=\",\"site\",\"fra1\"]]],"
                    "\"starts_ms\":1700000000000,\"ends_ms\":1700003600000,"
                    "\"updated_us\":1700000000000000,\"expires_ms\":1700435600000,"
-                   "\"created_by\":\"pat\",\"comment\":\"racks\",\"annotations\":{%s},"
+                   "\"created_by\":\"pat\",\"comment\":\"racks\",\"annotations\":{},"
                    "\"whole\":true,%s,\"gone\":[]}",
-                   annotations, copies);
+                   copies);
     return body;
 }
 
-static void teams_are_recorded_for_a_silence_from_an_older_node(void **state)
-{
-    struct world w;
-
-    (void)state;
-    world_init_config(&w, "g1", PAT_IN_PLAT);
-    relay_mirror_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID, old_mirror("", COPIES_PLAT));
-    reload(&w, PAT_IN_ROOT);
-    assert_covers_only_plat(&w, true);
-    world_restart(&w);
-    assert_covers_only_plat(&w, true);
-    world_clear(&w);
-}
-
-static void copies_that_an_older_node_widened_are_narrowed_again(void **state)
-{
-    struct world w;
-
-    (void)state;
-    world_init_config(&w, "g1", PAT_IN_ROOT);
-    relay_mirror_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID,
-                      old_mirror("\"" SILENCE_TEAMS "\":\"plat\"", COPIES_ALL));
-    assert_covers_only_plat(&w, true);
-    assert_non_null(strstr(last_mirror(&w)->body.p, "\"gone\":[\""));
-    world_clear(&w);
-}
-
-/* Makes the node's database look as an older version would have left it. */
-static void store_old_mirror(struct world *w, const char *body)
+static void store_own_mirror(struct world *w, const char *body)
 {
     struct mirror m = {.origin = STR("g1"),
                        .incident = STR(GLOBAL_SILENCE_KEY OLD_ID),
@@ -381,10 +353,10 @@ static void store_old_mirror(struct world *w, const char *body)
     buf_clear(&b);
 }
 
-static void teams_are_recorded_for_a_silence_from_an_older_version(void **state)
+static void teams_are_recorded_for_a_stored_silence_without_them(void **state)
 {
     static const struct {
-        const char *copies, *config_at_upgrade;
+        const char *copies, *config_at_start;
         bool plat;
     } cases[] = {
         {COPIES_PLAT, PAT_IN_PLAT, true},
@@ -397,8 +369,8 @@ static void teams_are_recorded_for_a_silence_from_an_older_version(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct world w;
 
-        world_init_config(&w, "g1", cases[i].config_at_upgrade);
-        store_old_mirror(&w, old_mirror("", cases[i].copies));
+        world_init_config(&w, "g1", cases[i].config_at_start);
+        store_own_mirror(&w, mirror_without_teams(cases[i].copies));
         world_restart(&w);
         assert_covers_only_plat(&w, cases[i].plat);
         w.config_text = PAT_IN_ROOT;
@@ -518,9 +490,7 @@ int main(void)
         cmocka_unit_test(a_client_can_only_narrow_the_teams),
         cmocka_unit_test(a_recurring_silence_keeps_its_teams),
         cmocka_unit_test(a_recurrence_follows_team_changes_made_during_downtime),
-        cmocka_unit_test(teams_are_recorded_for_a_silence_from_an_older_node),
-        cmocka_unit_test(copies_that_an_older_node_widened_are_narrowed_again),
-        cmocka_unit_test(teams_are_recorded_for_a_silence_from_an_older_version),
+        cmocka_unit_test(teams_are_recorded_for_a_stored_silence_without_them),
         cmocka_unit_test(each_copy_counts_once_toward_the_limit),
     };
 
