@@ -5,6 +5,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/rand.h"
+#include "edge/core/node/migration.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_batch.h"
@@ -326,6 +327,38 @@ static bool last_row_has(const char *text)
     return str_contains(buf_str(&b), str_from(text));
 }
 
+/* Removes the leading member resolved_ms, which releases up to 0.4.0 did not write, and converts
+ * the row as the store does. */
+static void convert_from_format_2(struct driver_row *r)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct row_op row = {.kind = r->kind, .key = {r->key.p, r->key.n}};
+
+    assert_contains(r->value.p, "{\"resolved_ms\":");
+    row.value = arena_fmt(a, "{%s", strchr(r->value.p, ',') + 1);
+    edge_migrate_row(&(struct row_migration){.format = 2, .arena = a}, &row);
+    free(r->value.p);
+    r->value = (struct driver_text){xstrndup(row.value.p, row.value.n), row.value.n};
+}
+
+static void converted_resolve_has_the_end_time_of_its_sender(void **state UNUSED)
+{
+    setup();
+    append(7, true);
+    driver_advance(&d, 5000);
+    arg.ended_ago_ms = 2000;
+    append(7, false);
+    arg.ended_ago_ms = 0;
+    for (size_t i = 0; i < d.rows.n; i++) {
+        if (d.rows.v[i].kind == EDGE_ROW_SPOOL)
+            convert_from_format_2(&d.rows.v[i]);
+    }
+    restart();
+    assert_true(last_row_has("\"age_ms\":5000,\"resolved_age_ms\":2000,"));
+    assert_false(last_row_has("resolved_ms"));
+    driver_clear(&d);
+}
+
 static void short_gaps_form_a_chain_across_restarts(void **state)
 {
     (void)state;
@@ -449,6 +482,7 @@ int main(void)
         cmocka_unit_test(size_limit_blocks_only_new_episodes),
         cmocka_unit_test(rows_become_sendable_when_their_transaction_completes),
         cmocka_unit_test(damaged_row_raises_the_epoch),
+        cmocka_unit_test(converted_resolve_has_the_end_time_of_its_sender),
         cmocka_unit_test(short_gaps_form_a_chain_across_restarts),
         cmocka_unit_test(first_seen_follows_a_clock_that_was_set),
         cmocka_unit_test(certain_resolve_continues_an_episode_in_doubt),
