@@ -2,8 +2,10 @@
 upgrades nodes, rolls one back, moves one, restores backups and retires a site, and checks that none of this pages anyone. The test starts
 and stops the daemons in place of systemctl, and replaces apt and rsync with stubs."""
 
+import contextlib
 import os
 import re
+import sqlite3
 import subprocess
 import textwrap
 from typing import Any
@@ -13,6 +15,7 @@ from cluster import Cluster, Receiver, free_port_base, wait_for
 GUIDES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../docs/operate")
 SITES = {"fra1": ["e1", "e2"], "nyc1": ["e1"]}
 GLOBALS = ["g1", "g2"]
+PREVIOUS_FORMAT = 2
 GLOBAL_YML = """\
 globals: @GLOBALS@
 cluster: {secret_file: cluster.key}
@@ -66,6 +69,13 @@ class World(Cluster):
             self.start_edge(*node.split("/"))
         self.wait_ready(node)
 
+    def upgrade(self, node: str) -> None:
+        """Restarts the node, as its package does. The database gets the previous format number, so that the node keeps a copy."""
+        self.systemctl(node, "stop")
+        with contextlib.closing(sqlite3.connect(os.path.join(self.path(self.state(node)), "tocsin.db"))) as db:
+            db.execute(f"PRAGMA user_version={PREVIOUS_FORMAT}")
+        self.systemctl(node, "start")
+
     def run(self, node: str, lines: list[str]) -> str:
         """Runs the commands as if on the node's machine, and returns the output of the last one."""
         out, program = "", "tocsin-global" if node in self.globals else "tocsin-edge"
@@ -88,6 +98,8 @@ class World(Cluster):
             )
             assert done.returncode == 0, f"{line}\n{done}"
             out = done.stdout
+            if line.startswith("apt install ./"):
+                self.upgrade(node)
         return out
 
     def silent(self, node: str) -> set[str]:
@@ -110,7 +122,7 @@ def test_documented_commands(tmp_path: Any) -> None:
         assert w.post_alerts("nyc1", "e1", alert) == w.post_alerts("fra1", "e1", alert) == 200
         wait_for("the page", 60, w.receiver.pages)
 
-        (upgrade,), (rollback,) = upgrading["Upgrade without Ansible"], upgrading["Restore the copy"]
+        (upgrade,), (rollback,) = upgrading["Upgrade without Ansible"], upgrading["Roll back an upgrade"]
         for node in [*GLOBALS, "fra1/e1"]:
             assert "fra1" in w.run(node, upgrade)
             wait_for(f"recovery after the upgrade of {node}", 90, w.settled)
