@@ -59,8 +59,6 @@ def test_every_mistake_has_file_and_line(check):
 def test_the_federation_file_is_checked_with_its_edge_file(check):
     good = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION)
     assert good.returncode == 0 and " - site fra1\n" in good.stdout
-    warned = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION + "covers: [ams1]\n")
-    assert warned.returncode == 0 and 'fed:7: "covers" is not implemented and has no effect (note)\n' in warned.stdout
     bad = check("--federation.config", "fed", "am", am=EDGE, fed=FEDERATION + "fallback: {a: q}\n")
     assert bad.returncode == 1 and 'fed:7: undefined receiver "q"\n' in bad.stdout
     assert check("--federation.config", "fed").returncode == 0  # Without "am", the receiver cannot be looked up.

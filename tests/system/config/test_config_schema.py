@@ -169,7 +169,6 @@ fallback: {a: {receiver: b}}
 peers: {expected: 2}
 heartbeats: [{name: h, matchers: [a=b]}]
 snitch: {url: 'http://x/'}
-covers: [ams1]
 """
 TOCSIN_INTEGRATIONS = """
 twilio_configs: [{account_sid: a, secret: s, from: '+1', to: '+2'}]

@@ -13,7 +13,7 @@ from twilio_callbacks import TOKEN, post
 
 NUMBERS = {"ann": "+491715550101", "bob": "+491715550102", "carol": "+491715550103"}
 BATCH = 500
-SUMMARY = r"The disk of (\w+) is full"  # Earlier releases do not show the service in the title.
+SUMMARY = r"The disk of (\w+) is full"
 # The default speech does not include the ID, which the tests need to find the incidents of a call.
 SPEECH = '{{ template "twilio.default.speech" . }} Reference {{ .Incident.ID }}.'
 twilio = loopback.load("twilio")

@@ -439,14 +439,12 @@ def test_an_invalid_value_is_rejected(installation, setting, value, error):
     assert error in installation.set(setting, value, status=1).stderr
 
 
-def test_backups_and_downgrades_keep_edits(c):
+def test_backups_keep_edits(c):
     data = c.path("data-g2")
     c.set(LAYERS, rotation("cat"))
     c.tocsinctl("backup", "make", c.path("backup.tar"), "--data", data)
     c.kill("g2", signal.SIGTERM)
     assert "reconnect: g2" in c.set(LAYERS, rotation("dan")).stderr
-    assert "would ignore 1 edited setting;" in c.tocsinctl("downgrade", "--data", data, check=False).stderr
-    c.tocsinctl("downgrade", "--data", data, "--ignore-edits")
     shutil.rmtree(data)
     c.tocsinctl("restore", c.path("backup.tar"), "--data", data)
     c.kill("g1")

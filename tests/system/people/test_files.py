@@ -92,18 +92,13 @@ def test_a_broad_reset_keeps_the_contacts_of_added_people(w):
     assert [e["name"] for e in w.api("GET", "edits")["edits"]] == ["nina"]
 
 
-def test_a_restore_and_a_downgrade_warn_about_leavers(w):
+def test_a_restore_warns_about_leavers(w):
     data, backup = w.path("data-g1"), w.path("backup.tar")
     assert w.call("g1", "POST", "/api/tocsin/v1/password", basic("alice"), {"password": "a long new password"}).status == 200
     w.lock("dave")
     w.unlock("dave")
     runs = [w.tocsinctl("backup", "make", backup, "--data", data), w.tocsinctl("backup", "verify", backup)]
     w.kill("g1", signal.SIGTERM)
-    refused = w.tocsinctl("downgrade", "--data", data, check=False)
-    forced = w.tocsinctl("downgrade", "--data", data, "--ignore-edits")
-    for done in (refused, forced):
-        assert "ignore 2 edited settings, 2 added users, 1 membership, 2 locks, 1 password" in done.stderr
-        assert "offboarded users can log in again" in done.stderr
     restored = w.tocsinctl("restore", backup, "--data", data, "--force")
-    assert refused.returncode == 1 and "offboarded after the backup can log in again" in restored.stderr
-    assert not any("$2" in done.stdout + done.stderr for done in (*runs, refused, forced, restored))
+    assert "offboarded after the backup can log in again" in restored.stderr
+    assert not any("$2" in done.stdout + done.stderr for done in (*runs, restored))

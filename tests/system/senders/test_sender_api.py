@@ -177,13 +177,13 @@ def test_invalid_senders_are_reported(tmp_path, senders, error):
     assert result.returncode == 1 and error in result.stdout + result.stderr and key("a") not in result.stdout + result.stderr
 
 
-def test_alerts_survive_a_backup_and_a_downgrade(tmp_path):
+def test_alerts_survive_a_backup(tmp_path):
     with SenderEdge(tmp_path, CONFIG) as edge:
         edge.call(V2, event("trigger", "a"))
     copy = tmp_path / "copy"
     copy.mkdir()
     for command in (("backup", "make", tmp_path / "backup", "--data", tmp_path / "data"),
-                    ("restore", tmp_path / "backup", "--data", copy / "data"), ("downgrade", "--data", copy / "data")):
+                    ("restore", tmp_path / "backup", "--data", copy / "data")):
         result = tocsinctl(*command)
         assert result.returncode == 0, result.stderr
     with SenderEdge(copy, CONFIG) as edge:
