@@ -11,12 +11,11 @@ import yaml
 from ansible_hosts import WEBHOOK, Hosts
 from cluster import wait_for
 from hosts import ROOT, archive, bare_system, blocks, package
-from released import RELEASES
+from released import PREVIOUS
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 upgrades containers from the latest release")
 SYSTEM = (platform.freedesktop_os_release().get("VERSION_CODENAME"), platform.machine())
 needs_debian_12 = pytest.mark.skipif(SYSTEM != ("bookworm", "x86_64"), reason="the archives are built and tested on Debian 12 for amd64")
-LATEST = RELEASES[-1]
 NODES = {"g1": "tocsin-global", "g2": "tocsin-global", "e1": "tocsin-edge", "e2": "tocsin-edge"}
 PATIENCE_S = 180
 
@@ -24,8 +23,8 @@ PATIENCE_S = 180
 def builds(kind):
     """Returns the directories with the released and the new build."""
     if kind == "packages":
-        return package("RELEASED_PACKAGES", ROOT, LATEST.commit), package("PACKAGES", ROOT, "HEAD")
-    return archive("RELEASED_ARCHIVES", "--commit", LATEST.commit, "--arch", "amd64"), archive("ARCHIVES")
+        return package("RELEASED_PACKAGES", ROOT, PREVIOUS.commit), package("PACKAGES", ROOT, "HEAD")
+    return archive("RELEASED_ARCHIVES", "--commit", PREVIOUS.commit, "--arch", "amd64"), archive("ARCHIVES")
 
 
 def install_and_roll_out(control, kind, directory):
@@ -66,7 +65,7 @@ def test_a_running_deployment_keeps_its_state_and_pages_after_the_upgrade(kind):
             "tocsin_global": {"hosts": {"g1.example.org": {}, "g2.example.org": {}}},
             "tocsin_edge": {"vars": {"tocsin_site": "fra1"}, "hosts": {"e1.example.org": {}, "e2.example.org": {}}}}))
         install_and_roll_out(control, kind, released)
-        assert running_versions(hosts) == {LATEST.version}
+        assert running_versions(hosts) == {PREVIOUS.version}
         fire(hosts, "BeforeUpgrade")
         control.run("tocsinctl incidents ack --yes alertname=BeforeUpgrade")
         control.run("tocsinctl silence add alertname=Noisy --comment=OlderSilence --duration=1d")

@@ -1,8 +1,8 @@
 """Tests the packages on minimal Debian systems with the commands from the manual. One deployment follows docs/operate/setup-manual.md, and
-another is upgraded from the released commit, backed up, restored and purged.
+another is upgraded from the previous release, backed up, restored and purged.
 
 It takes root, debootstrap, systemd-container, Debian's archive and half an hour, so it runs only with TOCSIN_LONG=1. PACKAGES and
-PACKAGES_BEFORE may name folders with packages that deploy/package has made; otherwise it makes them."""
+RELEASED_PACKAGES may name folders with packages that deploy/package has made; otherwise it makes them."""
 import collections
 import contextlib
 import datetime
@@ -23,15 +23,10 @@ from cluster import Receiver, request, wait_for
 from device_host import follow_device_guide
 from first_use import Workstation, follow_backtest_guide, follow_tutorial, prometheus_with_past_alerts
 from hosts import FOLDER, ROOT, Host, Machine, Tree, bare_system, blocks, debs, needs, netns, package
-from released import BY_VERSION
+from released import PREVIOUS
 from sandboxes import follow_renewal_and_backup_guides
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 installs the packages on bare Debians")
-RELEASED = BY_VERSION["0.1.0"].commit  # This release has no packaging, so the test adds that of the next release.
-RELEASED_ORGANIZATION = """
-escalation_policies: [{name: default, steps: [{notify: [{role: primary}], delay: 10m}], repeat: 2}]
-teams: [{name: root, escalation_policy: default, roles: {primary: webhook}}]
-"""
 SITES, GLOBALS = ["fra1", "ams1"], ["g1", "g2"]
 EDGES = ["e1", "e2"]
 PORT = 8080  # of the receiver
@@ -40,19 +35,6 @@ HOME = "/root"  # The home directory inside each test machine.
 
 
 # ---- packages and hosts ----
-
-def released_with_packaging():
-    """A repository whose newest commit is the released one with the first packaging."""
-    source = os.path.join(FOLDER, "released")
-    shutil.rmtree(source, ignore_errors=True)
-    subprocess.run(["git", "clone", "-q", ROOT, source], check=True)
-    git = ["git", "-C", source, "-c", "user.name=drill", "-c", "user.email=drill@example.org"]
-    subprocess.run([*git, "checkout", "-q", RELEASED], check=True)
-    subprocess.run([*git, "checkout", "-q", BY_VERSION["0.2.0"].commit, "--", "deploy", "CMakeLists.txt", "docs/man"], check=True)
-    date = subprocess.run([*git, "log", "-1", "--format=%cI"], check=True, capture_output=True, text=True).stdout.strip()
-    subprocess.run([*git, "commit", "-q", "-m", "packaging"], check=True, env={**os.environ, "GIT_COMMITTER_DATE": date})
-    return source
-
 
 @pytest.fixture(scope="module")
 def bare():
@@ -95,11 +77,6 @@ def edit(host, path, example="{}", remove=()):
     """Merges an example into a YAML file, and removes top-level keys from it."""
     config = merged(yaml.safe_load(host.read(path)), yaml.safe_load(example))
     host.write(path, yaml.safe_dump({key: value for key, value in config.items() if key not in remove}, sort_keys=False))
-
-
-def keep_settings(host, path, *keys):
-    """Removes all other top-level keys from a generated file, because the released version rejects the settings that came later."""
-    edit(host, path, remove=yaml.safe_load(host.read(path)).keys() - keys)
 
 
 def web_certificates(folder, names):
@@ -167,12 +144,12 @@ class Deployment:
         assert found
         self.run(script)
 
-    def start(self, backups=True):
+    def start(self):
         for script in blocks("setup-manual.md", "Install and start the nodes", "sh"):
-            self.run("".join(line for line in script.splitlines(keepends=True) if backups or "tocsin-backup" not in line))
+            self.run(script)
 
     def log_in(self, host):
-        """Configures tocsinctl on a node, using only settings that the released version supports."""
+        """Configures tocsinctl on a node."""
         trust(host, self.admin.path(f"{HOME}/tocsin/pki/ca.pem"))
         password = self.admin.read(f"{HOME}/tocsin/config/password").strip()
         os.makedirs(host.path(f"{HOME}/.config/tocsin"))
@@ -316,18 +293,13 @@ def test_the_setup_guide_gives_a_deployment_that_pages_and_grows(bare, new, host
 
 
 def test_a_released_deployment_is_upgraded_restored_and_removed(bare, new, hosts):
-    old = package("PACKAGES_BEFORE", "" if os.environ.get("PACKAGES_BEFORE") else released_with_packaging(), "HEAD")
+    old = package("RELEASED_PACKAGES", ROOT, PREVIOUS.commit)
     with network(SITES, GLOBALS) as net:
         with net.inside():
             receiver = Receiver(PORT, os.path.join(FOLDER, "pages.jsonl"), host=netns.HUB)
         d = Deployment("upgrade", net, bare, old, new, hosts)
         d.generate()
-        for host in d.globals:
-            keep_settings(d.admin, f"{HOME}/tocsin/{host.name}/global.yml", "globals", "cluster", "receivers")
-            edit(d.admin, f"{HOME}/tocsin/{host.name}/global.yml", RELEASED_ORGANIZATION)
-        for host in d.edges:
-            keep_settings(d.admin, f"{HOME}/tocsin/{host.name}/federation.yml", "version", "site", "uplink", "forward", "peers")
-        d.start(backups=False)  # The released tocsinctl has no backup command.
+        d.start()
         client = d.edges[-1]  # Its tocsinctl is upgraded together with the nodes.
         d.log_in(client)
 

@@ -16,7 +16,7 @@ from ansible_guide import DIRECTORY, PATIENCE_S, guide, on_nodes, run
 from ansible_hosts import Hosts
 from cluster import wait_for
 from hosts import ROOT, bare_system, package
-from released import BY_VERSION
+from released import PREVIOUS
 
 pytestmark = pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="TOCSIN_LONG=1 runs the Ansible role against containers")
 twilio = loopback.load("twilio")
@@ -291,7 +291,7 @@ def test_logins_and_paths_are_kept_and_a_failed_takeover_restores_alertmanager(s
 def test_the_inventory_and_files_of_a_released_role_roll_out_unchanged(system):
     names = [*GLOBALS, "e1.fra1", "e2.fra1"]
     with Hosts(*system, names, loopback=True) as hosts:
-        archive = subprocess.check_output(["git", "archive", f"{BY_VERSION['0.7.0'].commit}:deploy/ansible"], cwd=ROOT)
+        archive = subprocess.check_output(["git", "archive", f"{PREVIOUS.commit}:deploy/ansible"], cwd=ROOT)
         role = "/usr/share/tocsin/ansible"
         hosts.control.run(f"mkdir {DIRECTORY}")
         follow(hosts, "Prepare the admin machine")

@@ -1,7 +1,7 @@
-"""Builds the programs of the released commits, unoptimized, in the cache that all clones share.
+"""Builds the programs of a release, unoptimized, in the cache that all clones share.
 
-usage: released.py
-The releases come from the table in CHANGELOG.md. Builds only the latest one that has a commit, unless TOCSIN_LONG is 1.
+usage: released.py [VERSION]
+The releases come from the table in CHANGELOG.md. The default is the latest one that has a commit, which the upgrade tests run.
 Exits 77, which skips the tests, if the clone lacks a commit (a shallow clone).
 """
 
@@ -33,11 +33,6 @@ class Release(NamedTuple):
     database_format: int
 
     @property
-    def needs_downgrade(self) -> bool:
-        """Whether the release opens the current databases only after `tocsinctl downgrade`."""
-        return self.database_format < BY_VERSION[VERSIONS[-1]].database_format
-
-    @property
     def source(self) -> str:
         return os.path.join(builds_directory(), self.commit, "source")
 
@@ -50,6 +45,15 @@ class Release(NamedTuple):
 
     def is_built(self) -> bool:
         return os.path.exists(os.path.join(self.programs, "complete"))
+
+    def database_copy(self, data: Path) -> Path:
+        """Returns the copy that the current code keeps when it converts a database of this release."""
+        return data / f"tocsin.db.format-{self.database_format}"
+
+    def roll_back(self, data: Path) -> None:
+        """Prepares the data directory of a stopped node for this release, as docs/operate/upgrading.md describes."""
+        self.database_copy(data).replace(data / "tocsin.db")
+        (data / "tocsin.db-wal").unlink(missing_ok=True)
 
 
 def read_table() -> list[Release]:
@@ -70,8 +74,8 @@ def read_table() -> list[Release]:
 BY_VERSION = {release.version: release for release in read_table()}
 VERSIONS = list(BY_VERSION)
 RELEASES = [release for release in BY_VERSION.values() if release.commit]
-# The releases whose programs the tests run. test_stores.py opens the databases of all releases without their programs.
-RUN = RELEASES if os.environ.get("TOCSIN_LONG") == "1" else RELEASES[-1:]
+# The tests run only the programs of this release. test_stores.py opens the databases of all releases without their programs.
+PREVIOUS = RELEASES[-1]
 
 
 def build(release: Release) -> int:
@@ -97,7 +101,7 @@ def build(release: Release) -> int:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 1:
+    if len(sys.argv) > 2:
         sys.exit(__doc__)
     fcntl.flock(os.open(builds_directory(), os.O_RDONLY), fcntl.LOCK_EX)  # Another clone may be building too.
-    sys.exit(max(build(release) for release in RUN))
+    sys.exit(build(BY_VERSION[sys.argv[1]] if len(sys.argv) == 2 else PREVIOUS))

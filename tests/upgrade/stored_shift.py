@@ -1,7 +1,7 @@
 """Records part of an on-call shift with the programs of a release: answers, overrides, edits, silences and two periods on standby.
 
 usage: stored_shift.py VERSION PROGRAMS
-PROGRAMS is a build of the current code, which supplies the virtual clock. First build the release with released.py.
+PROGRAMS is a build of the current code, which supplies the virtual clock. First build the release with `released.py VERSION`.
 Writes stores/VERSION-shift.tar.xz, which has both data directories, a backup of each, and what the APIs returned.
 
 Most of these records expire, so the nodes run on a virtual clock that always starts at EPOCH_S. That clock requires nodes without a

@@ -1,4 +1,4 @@
-"""An edge of an earlier release treats an attachment as an ordinary snooze, and an upgraded node releases earlier attachments."""
+"""An edge of the previous release applies an attachment on standby, and an upgraded node releases the attachments from before."""
 import os
 
 import pytest
@@ -14,8 +14,6 @@ standby: {steps: [{notify: [{receiver: local}], delay: 1h}]}
 
 
 def test_an_older_edge_on_standby_pages_only_when_the_snooze_ends(tmp_path, release):
-    if release.precedes("0.6.0"):
-        pytest.skip("attaching is tested with the edges of 0.6.0 and later")
     with running(str(tmp_path), os.environ["PROGRAMS"], release.programs, STANDBY) as c:
         c.page_for(outage(2))
         ids = {title: i["id"] for title, i in c.by_title().items()}
@@ -30,10 +28,6 @@ def test_an_older_edge_on_standby_pages_only_when_the_snooze_ends(tmp_path, rele
 
 @pytest.mark.parametrize("is_acknowledged", [False, True], ids=["unanswered", "acknowledged"])
 def test_after_an_upgrade_and_the_repair_only_the_survivor_pages(tmp_path, release, is_acknowledged):
-    """Release 0.7.0 snoozes the alarm, and its attachments also cover the hosts that were acknowledged long ago. Later releases only
-    acknowledge the alarm."""
-    if release.precedes("0.7.0"):
-        pytest.skip("incidents can be attached since 0.7.0")
     switch, survivor = alert("SwitchDown", "network", "sw3"), alert("ReplicationLag", "database", "db1")
     symptoms = [alert("InstanceDown", "storage", "nas1"), alert("InstanceDown", "web", "web1")]
     with Fleet(str(tmp_path), ["g1"]) as f:
@@ -60,8 +54,7 @@ def test_after_an_upgrade_and_the_repair_only_the_survivor_pages(tmp_path, relea
         for node in list(f.other_programs):
             f.upgrade(node)
         assert f.messages[before:] == []
-        alarm_cause = CAUSE if release.precedes("0.8.0") else None
-        assert [i.get("cause_title") for i in f.open_incidents() if i["title"] == ALARM] == [alarm_cause]
+        assert [i.get("cause_title") for i in f.open_incidents() if i["title"] == ALARM] == [None]  # The alarm is only acknowledged.
         assert [i.get("cause_title") for i in f.open_incidents() if i["title"] not in (CAUSE, ALARM)] == [CAUSE] * (len(attached) - 1)
 
         f.resolve(switch, *symptoms)

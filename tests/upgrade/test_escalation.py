@@ -3,7 +3,6 @@
 from collections import Counter
 from contextlib import closing
 
-import pytest
 from cluster import Receiver, wait_for
 from one_phone import as_yaml
 from test_nodes import ALERTMANAGER_YML, PATIENCE_S, Mixed
@@ -39,6 +38,10 @@ def escalate_through_versions(c, receiver):
         status, response = c.ask(node, path, body)
         assert status in (200, 201, 202), response
 
+    def state(node):
+        found = c.ask(node, incident)[1]
+        return found.get("step"), set(found.get("notified", {})), c.ask(node, "/api/v1/oncall")[1]["oncall"][0]["user"]
+
     expected = set()
     c.fire("fra1", "DiskFull")
     incident = "/api/v1/incidents/" + wait_for("the first page", PATIENCE_S, lambda: messages("page"))[0]["incident"]
@@ -47,6 +50,7 @@ def escalate_through_versions(c, receiver):
     expect_page("sam")
     for node, backup, successor in zip(["g1", "g2", "g1", "g2"], BACKUPS, SUCCESSORS, strict=True):
         c.change_version(node)
+        wait_for(f"{node} to catch up", PATIENCE_S, lambda: state("g1") == state("g2"))
         act(node, f"{incident}/escalate", comment=backup)
         expect_page(backup)
         act(node, "/api/v1/schedules/primary/overrides", user=successor, **{"for": "1h"})
@@ -57,8 +61,6 @@ def escalate_through_versions(c, receiver):
 
 
 def test_each_step_and_each_successor_is_paged_once(tmp_path, release):
-    if release.precedes("0.4.0"):
-        pytest.skip("the earlier releases do not have all of these requests")
     c = Mixed(tmp_path, release)
     c.make_pki()
     c.write_configs(GLOBAL_YML, ALERTMANAGER_YML)

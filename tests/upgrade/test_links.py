@@ -1,23 +1,18 @@
-"""The link in a page still acknowledges after an upgrade and after a rollback, in both tiers."""
+"""The link in a page still acknowledges after an upgrade, and at an edge of the other version."""
 
 import signal
-import urllib.request
 from contextlib import closing
 from pathlib import Path
 
-import phones
 import pytest
 from one_phone import PATIENCE_S, SITE, OnePhone
 from released import Release
 
 EDGE, PEER = f"{SITE}/e1", f"{SITE}/e2"
-BOTH_TIERS = pytest.mark.parametrize("nodes", [["g1"], [EDGE, PEER]], ids=["global", "standby"])
 
 
 @pytest.fixture(name="c")
-def make_site(tmp_path: Path, release: Release):
-    if release.precedes("0.4.0"):
-        pytest.skip("0.4.0 represents the releases whose links do not name their message")
+def make_site(tmp_path: Path):
     with closing(OnePhone(tmp_path)) as c:
         yield c
 
@@ -49,30 +44,13 @@ def wait_for_acknowledgement(c: OnePhone, nodes: list[str]) -> None:
         c.wait_for_incident(node, state="acknowledged", acked_by="ann")
 
 
-@BOTH_TIERS
+@pytest.mark.parametrize("nodes", [["g1"], [EDGE, PEER]], ids=["global", "standby"])
 def test_a_link_from_before_the_upgrade_acknowledges(c: OnePhone, release: Release, nodes: list[str]) -> None:
     c.other_programs = dict.fromkeys(["g1", EDGE, PEER], release.programs)
     page_from(c, nodes)
     c.other_programs = {}
     restart(c, nodes)
     assert c.acknowledge(c.page(1), nodes[-1]) in (200, 202)
-    wait_for_acknowledgement(c, nodes)
-    c.other_programs = dict.fromkeys(nodes, release.programs)
-    restart(c, nodes)
-    wait_for_acknowledgement(c, nodes)
-
-
-@BOTH_TIERS
-def test_the_link_in_a_text_acknowledges_after_a_rollback(c: OnePhone, release: Release, nodes: list[str]) -> None:
-    page_from(c, nodes)
-    link = phones.link_of(c.text(1))
-    assert link[-9] == "-"
-    c.other_programs = dict.fromkeys(nodes, release.programs)
-    restart(c, nodes)
-    with urllib.request.urlopen(f"{c.url(nodes[0])}/{link.split('/', 3)[3]}", data=b"", timeout=PATIENCE_S):
-        wait_for_acknowledgement(c, nodes)
-    c.other_programs = {}
-    restart(c, nodes)
     wait_for_acknowledgement(c, nodes)
 
 

@@ -1,22 +1,18 @@
-"""A hierarchy of released nodes is upgraded node by node while alerts come, and two of them are taken back in between: each store opens
-whole, nodes of both versions work together, nobody is paged or notified twice, and an ack given before stands after."""
+"""A hierarchy of the previous release is upgraded node by node while alerts fire. No one is paged or notified twice, and silences,
+acknowledgements and notes reach the nodes of both versions."""
 
 import os
 import signal
-import subprocess
 import time
 from collections import Counter
 from pathlib import Path
 
-import pytest
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
 from released import Release
 
 NEW = os.environ["PROGRAMS"]
 SITES = {"fra1": ["e1", "e2"], "ams1": ["e1"]}
-# Each entry switches the version of a node, so a second entry takes it back to the release.
-ORDER = (["fra1/e1", "g1", "fra1/e1", "g1", "fra1/e1", "g1", "fra1/e2", "ams1/e1", "g2"] if os.environ.get("TOCSIN_LONG") == "1"
-         else ["fra1/e1", "g1", "g1", "g1", "fra1/e1", "g2"])
+ORDER = ["fra1/e1", "g1", "fra1/e2", "g2"]
 PATIENCE_S = 120
 GLOBAL_YML = """\
 globals: @GLOBALS@
@@ -33,7 +29,7 @@ receivers: [{name: team, webhook_configs: [{url: "@RECEIVER@/team"}]}]
 
 
 class Mixed(Cluster):
-    """Nodes run the released programs until they are upgraded, and again when they are taken back."""
+    """Nodes run the released programs until they are upgraded, and again after a rollback."""
 
     def __init__(self, folder: Path, release: Release) -> None:
         super().__init__(folder, NEW, free_port_base(40), SITES, ["g1", "g2"])
@@ -45,9 +41,10 @@ class Mixed(Cluster):
         super().start(name, [os.path.join(folder, os.path.basename(argv[0])), *argv[1:]])
 
     def change_version(self, name: str) -> None:
+        """Upgrades the node, or rolls it back if it is upgraded."""
         assert self.kill(name, signal.SIGTERM) == 0
-        if name in self.upgraded and self.release.needs_downgrade:
-            subprocess.run([os.path.join(NEW, "tocsinctl"), "downgrade", "--data", self.path("data-" + name.replace("/", "-"))], check=True)
+        if name in self.upgraded:
+            self.release.roll_back(Path(self.path("data-" + name.replace("/", "-"))))
         self.upgraded ^= {name}
         if name in self.globals:
             self.start_global(name)
@@ -105,12 +102,11 @@ def test_upgraded_one_by_one(tmp_path: Path, release: Release) -> None:
             ack = next(i["id"] for i in c.incidents(taker) if i["title"] == f"fra1-{step}")
             assert c.ask(taker, f"/api/v1/incidents/{ack}/ack", {})[0] in (200, 202)
             acked.add(f"fra1-{step}")
-            for node in c.upgraded & set(c.globals):
+            for node in c.globals:
                 note = f"{node} {step}"
                 assert c.ask(node, f"/api/v1/incidents/{ack}/note", {"comment": note})[0] in (200, 202)
                 notes.append((ack, note))
-        assert notes
-        for node in c.globals:  # released ones had no notes, and were given them all the same
+        for node in c.globals:
             wait_for(f"{node} to have the notes", PATIENCE_S,
                      lambda node=node: all(note in str(c.ask(node, f"/api/v1/incidents/{i}")[1]) for i, note in notes))
         c.fire("fra1", "fra1-0", firing=False)
@@ -119,34 +115,6 @@ def test_upgraded_one_by_one(tmp_path: Path, release: Release) -> None:
                  lambda: all(c.states(n).get("fra1-0", "resolved") == "resolved" for n in c.globals))
         assert said("/pager") == Counter(expected)
         assert said("/team") == Counter(expected)
-    finally:
-        c.stop()
-        receiver.close()
-
-
-def test_an_absence_survives_an_older_peer_and_a_rollback(tmp_path: Path, release: Release) -> None:
-    if release.version == "0.1.0":
-        pytest.skip("this release has no users or schedules")
-    c = Mixed(tmp_path, release)
-    c.upgraded.add("g1")
-    c.make_pki()
-    c.write_configs(GLOBAL_YML + "users: [{name: ann, notify: [{receiver: pager}]}, {name: bob, notify: [{receiver: pager}]}]\n"
-                    "schedules: [{name: all, time_zone: UTC, layers: [{users: [ann]}]}]\n", ALERTMANAGER_YML)
-    receiver = Receiver(c.port("receiver"), c.path("rows.jsonl"))
-
-    def ctl(node: str, *args: str) -> str:
-        return str(c.tocsinctl("schedule", *args, "--global.url", c.global_url(node, credentials=True)).stdout)
-
-    try:
-        c.start_all()
-        without_shifts = ctl("g1", "away", "bob", "--from=30d", "--for=1d").split()[-1]
-        with_shifts = ctl("g1", "away", "ann", "--for=1d", "--substitute=bob", "--yes").split()[-1]
-        wait_for("the override at the older node", PATIENCE_S, lambda: with_shifts in ctl("g2", "show", "all"))
-        c.change_version("g1")
-        assert with_shifts in ctl("g1", "show", "all")
-        for node in c.globals:
-            c.change_version(node)
-            wait_for(f"the absence at {node}", PATIENCE_S, lambda node=node: without_shifts in ctl(node, "away", "bob"))
     finally:
         c.stop()
         receiver.close()

@@ -8,12 +8,11 @@ import subprocess
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from itertools import count
 from pathlib import Path
 
 import pytest
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
-from released import RUN, Release
+from released import Release
 
 NEW = os.environ["PROGRAMS"]
 GLOBAL_YML = """\
@@ -90,8 +89,6 @@ def test_every_configuration_that_was_good_is_good(tmp_path: Path, release: Rele
 
 def test_the_example_files_still_pass_strict(release: Release) -> None:
     examples = f"{release.source}/deploy/examples"
-    if release.version == "0.1.0":
-        pytest.skip("this release has no example files")
     status, output = run(NEW, "tocsinctl", "check-config", "--strict", "--federation.config", f"{examples}/federation.yml",
                          "--global.config", f"{examples}/global.yml", f"{examples}/alertmanager.yml")
     assert status == 0, output
@@ -99,8 +96,6 @@ def test_the_example_files_still_pass_strict(release: Release) -> None:
 
 def test_the_files_of_a_small_installation_still_pass_strict(tmp_path: Path, release: Release) -> None:
     c = Cluster(tmp_path, release.programs, free_port_base(10), {"fra1": ["e1"]}, ["g1"])
-    if release.version == "0.2.0":  # this release requires standby for --strict
-        c.federation_extra = "standby: {steps: [{notify: [{receiver: team}]}]}\n"
     c.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
     files = ["--federation.config", c.path("fra1-e1.yml"), "--global.config", c.path("global.yml"), c.path("alertmanager.yml")]
     for programs in release.programs, NEW:
@@ -161,17 +156,11 @@ def look(folder: Path, programs: str, port_base: int) -> Observed:
         receiver.close()
 
 
-@pytest.fixture(scope="module")
-def observed(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Observed]:
-    """By directory of the programs. The versions run at the same time, because each mostly waits for its first paging duty."""
-    versions = [NEW, *(release.programs for release in RUN if release.is_built())]
-    folders, base = [tmp_path_factory.mktemp("look") for _ in versions], free_port_base(10 * len(versions))
-    with ThreadPoolExecutor() as pool:
-        return dict(zip(versions, pool.map(look, folders, versions, count(base, 10)), strict=True))
-
-
-def test_every_metric_and_field_is_there(release: Release, observed: dict[str, Observed]) -> None:
-    (old_metrics, old_shapes), (new_metrics, new_shapes) = observed[release.programs], observed[NEW]
+def test_every_metric_and_field_is_there(tmp_path: Path, release: Release) -> None:
+    base = free_port_base(20)
+    with ThreadPoolExecutor() as pool:  # Each version mostly waits for its first paging duty.
+        (old_metrics, old_shapes), (new_metrics, new_shapes) = pool.map(
+            look, [tmp_path / "old", tmp_path / "new"], [release.programs, NEW], [base, base + 10])
     for daemon, found in old_metrics.items():
         assert len(found) > 50
         assert {name for name in found if name not in new_metrics[daemon]} == set(), daemon

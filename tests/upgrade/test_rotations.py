@@ -2,7 +2,6 @@
 import signal
 from datetime import UTC, datetime, timedelta
 
-import pytest
 from cluster import USER, Receiver, wait_for
 from test_nodes import ALERTMANAGER_YML, PATIENCE_S, Mixed
 
@@ -25,8 +24,6 @@ def later(**delta):
 
 
 def test_both_releases_have_the_same_shifts_and_page_the_same_person(tmp_path, release):
-    if release.precedes("0.5.0"):
-        pytest.skip("this release has no edits")
     c = Mixed(tmp_path, release)
     receiver = Receiver(c.port("receiver"), c.path("rows.jsonl"))
     c.sites = {"fra1": ["e1"]}

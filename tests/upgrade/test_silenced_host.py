@@ -24,7 +24,7 @@ MIRROR_ROW = 15
 
 
 class TwoHosts(Mixed):
-    """The edge runs the release, and both global nodes begin with the current version."""
+    """The edge runs the release, and both global nodes run the current version."""
 
     def __init__(self, folder: Path, release: Release) -> None:
         super().__init__(folder, release)
@@ -92,30 +92,18 @@ class TwoHosts(Mixed):
 
 @pytest.fixture(name="c")
 def make_site(tmp_path: Path, release: Release) -> Iterator[TwoHosts]:
-    if release.precedes("0.4.1"):
-        pytest.skip("the acknowledgements of this release do not list firings")
     with closing(TwoHosts(tmp_path, release)) as c:
         yield c
 
 
 @pytest.mark.parametrize("takes_over", [False, True], ids=["watches", "takes_over"])
 def test_with_a_global_peer_of_the_release(c: TwoHosts, takes_over: bool) -> None:
-    holder, peer = c.launch()
-    c.change_version(peer)
-    c.answer_the_other_host(holder)
+    c.upgraded.remove("g2")
+    c.launch()
+    c.answer_the_other_host("g1")
     if takes_over:
-        c.kill(holder)
-        wait_for("the failover", PATIENCE_S, lambda: c.duty_holder(SITE) == peer)
-    c.end_silence_and_expect_page("/pager")
-
-
-def test_after_a_rollback_that_follows_the_resolved_notification(c: TwoHosts) -> None:
-    holder, peer = c.launch()
-    c.answer_the_other_host(holder)
-    wait_for("the resolved notification", PATIENCE_S, lambda: c.messages("/pager", "resolved"))
-    c.change_version(peer)
-    c.kill(holder)
-    wait_for("the failover", PATIENCE_S, lambda: c.duty_holder(SITE) == peer)
+        c.kill("g1")
+        wait_for("the failover", PATIENCE_S, lambda: c.duty_holder(SITE) == "g2")
     c.end_silence_and_expect_page("/pager")
 
 

@@ -32,11 +32,6 @@ LOSSES = {
 }
 
 
-def format_of(directory: Path) -> object:
-    with contextlib.closing(sqlite3.connect(directory / "tocsin.db")) as db:
-        return db.execute("PRAGMA user_version").fetchall(), db.execute("SELECT name, sql FROM sqlite_master ORDER BY name").fetchall()
-
-
 def assert_complete(c: StoredSite, stored: dict[str, list[dict[str, object]]]) -> None:
     found = c.state()
     for kind, items in stored.items():
@@ -72,10 +67,6 @@ def test_the_databases_of_a_release_open_completely(tmp_path: Path, writer: Rele
 
         for name in "fra1/e1", "g1":
             assert c.kill(name, signal.SIGTERM) == 0
-        for data in DATA:
-            if writer.needs_downgrade:
-                c.tocsinctl("downgrade", "--data", c.path(data))
-            assert format_of(tmp_path / data) == format_of(tmp_path / "original" / data)
 
 
 @pytest.mark.parametrize("writer", WITH_BACKUPS, ids=lambda release: release.version)

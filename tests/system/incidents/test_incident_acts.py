@@ -140,7 +140,7 @@ def test_a_snooze_at_another_node_ends_with_a_page(tmp_path):
         assert "maximum 7 days" in incidents("snooze", incident, "--for", "1y")
         assert "must end in the future" in incidents("snooze", incident, "--until", "2020-01-01T00:00:00Z")
         later = time.strftime("%H:%M", time.localtime(time.time() + 12 * 3600))
-        wait_for("all nodes to report support", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", later))
+        wait_for("the snooze", 30, lambda: "snoozed until" in incidents("snooze", incident, "--until", later))
         assert all(text in incidents("show", incident) for text in ("This incident is snoozed.", "Snoozed until", "snoozed until"))
         assert not [line for line in incidents("show", incident).splitlines() if line.startswith(("denied", "escalation"))]
         assert "snoozed for 1s or until the incident resolves" in incidents("snooze", "alertname=DiskFull", "--for", "1s", "--yes")

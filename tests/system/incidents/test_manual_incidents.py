@@ -65,11 +65,11 @@ def test_the_incident_survives_the_node_that_created_it(nodes):
     def incident(node):
         return cluster.ask(node, f"/api/v1/incidents/{incident_id}")[1]
 
-    # Each node accepts manual incidents once it has received the status of the other.
+    # Status 200 shows that a node has replicated the incident.
     for node in cluster.globals:
         wait_for(f"{node} to see both", PATIENCE_S, lambda n=node: len(cluster.ask(n, "/api/v2/status")[1]["cluster"]["peers"]) == 2)
         body = {"title": "Warm-up", "user": "bob", "idempotency_key": node}
-        wait_for(f"{node} to accept an incident", PATIENCE_S, lambda n=node, b=body: cluster.ask(n, "/api/v1/incidents", b)[0] == 200)
+        wait_for(f"{node} to replicate an incident", PATIENCE_S, lambda n=node, b=body: cluster.ask(n, "/api/v1/incidents", b)[0] == 200)
     assert 'user "eve" is not defined' in cluster.tocsinctl("incidents", "create", "A", "--to-user", "eve", check=False).stderr
     assert "exactly one of --to-team" in cluster.tocsinctl("incidents", "create", "A", check=False).stderr
     for command in ("create", "page", "reassign"):

@@ -21,7 +21,7 @@ PROXY = "127.0.0.9"
 STANDBY = """\
 receivers:
   - {name: hook, webhook_configs: [{url: "@RECEIVER@/hook"}]}
-  - {name: batch, webhook_configs: [{url: "@RECEIVER@/batch"}]DIGEST}
+  - {name: batch, webhook_configs: [{url: "@RECEIVER@/batch"}], digest: true}
 duty: {lease: 10s, heartbeat: 1s}
 standby: {steps: [{notify: [{receiver: hook, user: carol}, {receiver: batch, user: carol}], delay: 1h}]}
 """
@@ -87,22 +87,21 @@ def tokens(tier):
 class ApiWorld(World):
     """Starts without an "access" section, and without passwords on the edge. If `tier` is "edge", the site is put on standby."""
 
-    def __init__(self, directory, tier, programs=None, digests=True):
+    def __init__(self, directory, tier, programs=None):
         super().__init__(directory, nodes=["g1"])
-        self.tier, self.node, self.digests = tier, NODES[tier], digests
+        self.tier, self.node = tier, NODES[tier]
         self.connections, self.objects, self.edge_passwords, self.edge_access = {}, {}, False, None
         self.tocsinctl("pki", "issue", "user", "alice", "--dir", self.path("pki"))
         self.programs = programs or self.programs
-        self.federation_extra = STANDBY.replace("DIGEST", ", digest: true" if digests else "") + ("" if programs else SENDERS)
+        self.federation_extra = STANDBY + SENDERS
         self.write("fra1-e1.yml", self.federation_yml("fra1", "e1"))
         self.global_access = self.config.pop("access") | {"tokens": tokens("global")}
         self.config["users"] = [{"name": user["name"], "notify": user["notify"]} for user in self.config["users"]]
         self.config["teams"][0]["members"] = [USER]
         self.config["teams"][1]["members"].append("lead")
         self.config["teams"].append({"name": "office", "owns": ["team=office"]})
-        if digests:
-            self.config["receivers"].append({"name": "batch", "digest": True, "webhook_configs": [{"url": "@RECEIVER@/batch"}]})
-            self.config["users"][2]["notify"] = [{"receiver": "hook"}, {"receiver": "batch"}]
+        self.config["receivers"].append({"name": "batch", "digest": True, "webhook_configs": [{"url": "@RECEIVER@/batch"}]})
+        self.config["users"][2]["notify"] = [{"receiver": "hook"}, {"receiver": "batch"}]
 
     def save_logins(self):
         logins = {"auth_proxy": {"networks": [PROXY], "user_header": "X-Forwarded-User"}}
@@ -225,7 +224,7 @@ class ApiWorld(World):
         return self.fire()
 
     def new_digest(self):
-        return wait_for("the digest", 2 * PATIENCE_S, lambda: self.page_links("digests"))[0] if self.digests else ("0" * 16, "none")
+        return wait_for("the digest", 2 * PATIENCE_S, lambda: self.page_links("digests"))[0]
 
     def new_silence(self):
         return self.call(self.node, "POST", "/api/v2/silences", {"X-Forwarded-User": "alice"}, SILENCE, PROXY).body["silenceID"]

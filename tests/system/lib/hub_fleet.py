@@ -80,7 +80,6 @@ class HubFleet(Fleet):
         self.sites = {HUB: ["e1", "e2"], "nyc1": ["e1"], "ams1": ["e1"]}
         self.mesh, self.label = True, label
         self.listed, self.permitted = ["ams1", "lon1"], ["ams1", "lon1"]
-        self.without_reports_for: set[str] = set()
         self.standby_user = "root"
         self.extra_settings: dict[str, Any] = {}
         self.notifications: list[Notification] = []
@@ -107,12 +106,12 @@ class HubFleet(Fleet):
     def federation_yml(self, site: str, node: str, cert: str | None = None) -> str:
         text = super().federation_yml(site, node, cert)
         for name in self.globals:
-            text = text.replace(self.address(f"{site}>{name}"), f"{HOST}:{self.uplink(f'{site}/{node}', name).port}")
+            text = text.replace(self.address(f"{site}>{name}"), f"{HOST}:{self.uplink(site, name).port}")
         sections: dict[str, Any] = {
             "share": {"enabled": True},
             "receivers": [{"name": "standby", "digest": False, "webhook_configs": [{"url": f"http://{self.address('receiver')}/standby"}]}],
             "standby": {"steps": [{"notify": [{"receiver": "standby", "user": self.standby_user}], "delay": "10m"}]}}
-        if site == HUB and self.listed and f"{site}/{node}" not in self.without_reports_for:
+        if site == HUB and self.listed:
             sections["reports_for"] = {"label": self.label, "sites": self.listed}
         return text + "".join(f"{key}: {json.dumps(value)}\n" for key, value in sections.items())
 
@@ -138,22 +137,20 @@ class HubFleet(Fleet):
 
     # ---- the network ----
 
-    def uplink(self, edge: str, node: str) -> Link:
-        """A site's edges must have the same configuration, so they share a link. An edge of another release has its own."""
-        name = f"{edge if edge in self.other_programs else edge.split('/')[0]} to {node}"
+    def uplink(self, site: str, node: str) -> Link:
+        """A site's edges must have the same configuration, so they share a link."""
+        name = f"{site} to {node}"
         if name not in self.uplinks:
             self.uplinks[name] = Link(self.clock, self.port(name), self.port(f"{node}/federation"))
         return self.uplinks[name]
 
     def cut(self, site: str, node: str = "") -> None:
-        for edge in self.edges(site):
-            for name in [node] if node else self.globals:
-                self.uplink(edge, name).cut()
+        for name in [node] if node else self.globals:
+            self.uplink(site, name).cut()
 
     def heal(self, site: str) -> None:
-        for edge in self.edges(site):
-            for name in self.globals:
-                self.uplink(edge, name).is_open = True
+        for name in self.globals:
+            self.uplink(site, name).is_open = True
 
     def ask(self, name: str, path: str, body: object = None, method: str | None = None, user: str = "root") -> tuple[int, Any]:
         login = f"{user}:{PASSWORD}" if name in self.globals else None
