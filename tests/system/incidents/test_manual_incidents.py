@@ -99,3 +99,36 @@ def test_the_incident_survives_the_node_that_created_it(nodes):
         wait_for(f"the resolve at {node}", PATIENCE_S, lambda n=node: incident(n)["state"] == "resolved")
     assert (len(pages("/push")), len(pages("/pager"))) == (1, 1)
     assert [e["who"] for e in incident("g2")["timeline"] if e["what"] == "opened"] == [USER]
+
+
+def test_a_listed_node_that_has_never_started_blocks_no_action(tmp_path):
+    cluster = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(20), {"fra1": ["e1"]}, ["g1", "g2"])
+    receiver = Receiver(cluster.port("receiver"), cluster.path("pages.jsonl"))
+
+    def incidents():
+        return {i["title"]: i for i in cluster.incidents("g1")}
+
+    def post(path, **body):
+        status, response = cluster.ask("g1", f"/api/v1/incidents{path}", body)
+        assert status in (200, 202), response
+        return response
+
+    try:
+        cluster.make_pki()
+        cluster.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
+        cluster.start_global("g1")
+        cluster.start_link("fra1", "g1")
+        cluster.start_edge("fra1", "e1")
+        for name in "g1", "fra1/e1":
+            cluster.wait_ready(name)
+        alerts = [{"labels": {"alertname": name, "severity": "critical"}} for name in ("Snoozed", "Attached")]
+        assert cluster.post_alerts("fra1", "e1", alerts) == 200
+        wait_for("the incidents", 2 * PATIENCE_S, lambda: incidents().keys() >= {"Snoozed", "Attached"})
+
+        cause = post("", title="Water leak", team="root")
+        post(f"/{incidents()['Snoozed']['id']}/snooze", duration="1h")
+        post(f"/{cause['id']}/attach", incidents=[incidents()["Attached"]["id"]])
+        assert (incidents()["Snoozed"]["snoozed_by"], incidents()["Attached"]["cause_title"]) == (USER, "Water leak")
+    finally:
+        cluster.stop()
+        receiver.close()
