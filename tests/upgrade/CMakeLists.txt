@@ -12,8 +12,10 @@ endfunction()
 add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_stores.py)
 set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 
-# This test has its own clock, from virtual_time.py.
+# These tests have their own clock, from virtual_time.py.
 tocsin_upgrade_test(attachments test_attachments.py)
+tocsin_upgrade_test(rolling test_mixed_fleet.py -k rolling)
+tocsin_upgrade_test(mixed_fleet test_mixed_fleet.py -k "not rolling")
 
 set(clock ${TOCSIN_VIRTUAL_CLOCK})
 foreach(stem IN ITEMS escalation links nodes offers permissions rotations silenced_host status)

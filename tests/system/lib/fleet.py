@@ -128,14 +128,17 @@ class Fleet(Cluster):
             self.clock.forget(name)
         return self.clock.call(partial(process.wait, PATIENCE_S))
 
-    def upgrade(self, name: str) -> None:
-        """Restarts a node with the current programs."""
-        assert self.kill(name, signal.SIGTERM) == 0
-        del self.other_programs[name]
+    def start_node(self, name: str) -> None:
         if name in self.globals:
             self.start_global(name)
         else:
             self.start_edge(*name.split("/"))
+
+    def upgrade(self, name: str) -> None:
+        """Restarts a node with the current programs."""
+        assert self.kill(name, signal.SIGTERM) == 0
+        del self.other_programs[name]
+        self.start_node(name)
         self.wait(MINUTE / 2)
 
     # ---- time ----

@@ -128,7 +128,7 @@ class HubFleet(Fleet):
         for edge in self.edges(HUB) + self.edges("nyc1"):
             self.start_edge(*edge.split("/"))
         self.wait(MINUTE)
-        assert self.duty_holder(HUB) and self.duty_holder("nyc1")
+        assert all(self.duty_holder(site) for site in self.sites if site != "ams1")
 
     def reload(self, *names: str) -> None:
         self.configure()
@@ -206,10 +206,13 @@ class HubFleet(Fleet):
         return found
 
     def acknowledge(self, page: Notification, node: str) -> None:
+        self.answer(page, node, "ack")
+
+    def answer(self, page: Notification, node: str, action: str, **body: object) -> None:
         """Uses the page's link."""
         path, key = re.findall(r"#/(.*)\?key=(.*)", page.body["tocsin"]["url"])[0]
-        url = f"{self.url(node)}{'' if node in self.globals else '/act'}/api/v1/{path}/ack"
-        status, response = self.clock.call(partial(request, url, {}, headers={"Tocsin-Key": key}, timeout=PATIENCE_S))
+        url = f"{self.url(node)}{'' if node in self.globals else '/act'}/api/v1/{path}/{action}"
+        status, response = self.clock.call(partial(request, url, body, headers={"Tocsin-Key": key}, timeout=PATIENCE_S))
         assert status in {200, 202}, response
 
 
