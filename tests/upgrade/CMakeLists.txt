@@ -10,7 +10,8 @@ function(tocsin_upgrade_test name file)
 endfunction()
 
 add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_stores.py)
-set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
+set_tests_properties(upgrade_stores PROPERTIES LABELS upgrade TIMEOUT 900 COST 100 FIXTURES_REQUIRED released
+    ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
 
 # These tests have their own clock, from virtual_time.py.
 tocsin_upgrade_test(attachments test_attachments.py)

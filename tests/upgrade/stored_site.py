@@ -45,12 +45,19 @@ class StoredSite(Cluster):
     def __init__(self, folder: Path, programs: str, has_history: bool = True) -> None:
         super().__init__(folder, programs, free_port_base(10), {"fra1": ["e1"]}, ["g1"])
         self.has_history, self.federation_extra = has_history, "duty: {lease: 10s, heartbeat: 1s}\n"
+        self.has_full_disk = ""  # The name of a node.
         self.receiver = Receiver(self.port("receiver"), self.path("rows.jsonl"))
         self.make_pki()
         self.write_configs(GLOBAL_YML, ALERTMANAGER_YML)
 
     def start(self, name: str, argv: list[str]) -> None:
         super().start(name, argv + [f"--history.retention={RETENTION}"] * self.has_history)
+
+    def wait_ready(self, name: str, seconds: int = 30) -> None:
+        if name == self.has_full_disk:  # A global node is not ready while it cannot write.
+            wait_for(f"{name} to start", seconds, lambda: request(self.url(name) + "/-/healthy", user=self.edge_user)[0] == 200)
+        else:
+            super().wait_ready(name, seconds)
 
     def close(self) -> None:
         self.stop()
