@@ -24,15 +24,15 @@ OWN_FILES = NEEDS_ALERTMANAGER_YML | {"global.yml", "alertmanager.yml", "web.yml
                                       "scenarios.yml", "team.yml", "users.yml"}
 
 
-def examples():
-    for document in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]:
+def examples(root=ROOT):
+    for document in [root / "README.md", *sorted((root / "docs").rglob("*.md"))]:
         text = document.read_text()
         for block in re.finditer(r"^ *```ya?ml\n(.*?)^ *```", text, re.MULTILINE | re.DOTALL):
             body = textwrap.dedent(block[1])
             line = text.count("\n", 0, block.start()) + 1
-            yield pytest.param(body.split("\n")[0].removeprefix("# "), body, id=f"{document.relative_to(ROOT)}:{line}")
-    for path in sorted((ROOT / "deploy/examples").glob("*.yml")):
-        yield pytest.param(path.name, path.read_text(), id=str(path.relative_to(ROOT)))
+            yield pytest.param(body.split("\n")[0].removeprefix("# "), body, id=f"{document.relative_to(root)}:{line}")
+    for path in sorted((root / "deploy/examples").glob("*.yml")):
+        yield pytest.param(path.name, path.read_text(), id=str(path.relative_to(root)))
 
 
 def tocsinctl(*args, **options):

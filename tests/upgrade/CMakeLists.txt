@@ -6,7 +6,7 @@ set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT ${TOCSIN_ID
 function(tocsin_upgrade_test name file)
     add_test(NAME upgrade_${name} COMMAND ${clock} python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${file} ${ARGN})
     set_tests_properties(upgrade_${name} PROPERTIES LABELS "upgrade;virtual" TIMEOUT 3600 COST 600 FIXTURES_REQUIRED released
-        ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR}")
+        ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};TOCSINCTL=$<TARGET_FILE:tocsinctl>")
 endfunction()
 
 add_test(NAME upgrade_stores COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_stores.py)

@@ -9,6 +9,7 @@ from released import PREVIOUS, Release
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../deploy/lib"))
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))  # For the fake services.
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system/lib"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../docs"))
 
 
 @pytest.fixture(scope="session")

@@ -2,6 +2,7 @@
 configuration that was accepted, each metric with its labels, each field of the API."""
 
 import glob
+import json
 import os
 import re
 import subprocess
@@ -11,10 +12,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+import test_examples as manual
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
 from released import Release
 
 NEW = os.environ["PROGRAMS"]
+# The removals since the previous release. The upgrade notes must name each of them. Empty these sets after each release.
+REMOVED_COMMANDS = {"downgrade"}
+REMOVED_KEYS = {"federation: covers", "federation: standby.repeat"}
 GLOBAL_YML = """\
 globals: @GLOBALS@
 receivers: [{name: pager, webhook_configs: [{url: "@RECEIVER@/pager"}]}]
@@ -49,14 +54,40 @@ def test_every_flag_of_the_daemons_is_taken(program: str, release: Release) -> N
 def test_every_command_has_its_flags(release: Release) -> None:
     listing = run(release.programs, "tocsinctl", "help", "--all")[1]
     commands = re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+)*)(?: [\[A-Z].*)?(?:  .*)?$", listing, re.MULTILINE)
-    assert len(commands) > 20
-    for command in commands:
+    assert len(commands) > 20 and set(commands) >= REMOVED_COMMANDS
+    for command in sorted(set(commands) - REMOVED_COMMANDS):
         old, new = (run(folder, "tocsinctl", *command.split(), "--help") for folder in (release.programs, NEW))
         assert (old[0], new[0]) == (0, 0), command
         assert flags(old[1]) <= flags(new[1]), command
 
 
 # ---- configuration ----
+
+
+def keys(programs: str) -> set[str]:
+    """Returns the keys in the schemas of tocsin's own files. A key below the top level has the name of its section as a prefix."""
+    found = set()
+    for kind in "federation", "global", "team":
+        schema = json.loads(run(programs, "tocsinctl", "config-schema", kind)[1])
+        sections = {"": schema} | {f"{name}.": section for name, section in schema["definitions"].items()}
+        found |= {f"{kind}: {prefix}{key}" for prefix, section in sections.items() for key in section.get("properties", {})}
+    return found
+
+
+def test_every_configuration_key_still_exists(release: Release) -> None:
+    old = keys(release.programs)
+    assert len(old) > 100
+    assert old - keys(NEW) == REMOVED_KEYS
+
+
+def test_the_examples_in_the_released_manual_still_pass(tmp_path: Path, release: Release) -> None:
+    """docs_examples checks the examples that have not changed."""
+    old, new = ({example.values for example in manual.examples(root)} for root in (Path(release.source), manual.ROOT))
+    assert len(old) > 50
+    assert run(NEW, "tocsinctl", "pki", "init", "--dir", str(tmp_path / "pki"))[0] == 0
+    for number, (name, text) in enumerate(sorted(old - new)):
+        (tmp_path / str(number)).mkdir()
+        manual.test_example(name, text, tmp_path / "pki", tmp_path / str(number))
 
 
 def samples(folder: Path, release: Release) -> Iterator[tuple[str, ...]]:
