@@ -114,7 +114,7 @@ def test_the_previous_release_keeps_its_features_next_to_upgraded_nodes(tmp_path
 
         ids = {title: i["id"] for title, i in by_title(f, "g2").items()}
         f.call("g2", f"/api/v1/incidents/{ids['Snoozed']}/snooze", {"duration": "4h"})
-        cause = f.call("g2", "/api/v1/incidents", {"title": "Water leak", "team": "root"})
+        cause = f.call("g2", "/api/v1/incidents", {"title": "Water leak", "team": "web"})
         f.call("g2", f"/api/v1/incidents/{cause['id']}/attach", {"incidents": [ids["Attached"]]})
         f.call("g2", "/api/v1/edits/user/db/time_zone", {"value": "Asia/Tokyo"}, "PUT")
         f.wait(10)
