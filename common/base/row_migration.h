@@ -12,6 +12,6 @@ struct row_migration {
 };
 
 /* Converts a row to the current format, by replacing its value with one in m->arena or by setting
- * `remove`. The rows arrive in the order of their kinds. A row that is in the current format or
- * cannot be parsed must stay unchanged, because the format of a damaged database is unknown. */
+ * `remove`. The rows arrive in the order of their kinds. A row that cannot be parsed stays
+ * unchanged. */
 typedef void (*row_converter)(struct row_migration *m, struct row_op *row);

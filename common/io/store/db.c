@@ -106,7 +106,7 @@ int store_db_run(struct store_db *d, const char *sql, struct err *err)
     return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, sql, err);
 }
 
-static int query_number(struct store_db *d, const char *sql, int64_t *ret, struct err *err)
+int store_db_query_number(struct store_db *d, const char *sql, int64_t *ret, struct err *err)
 {
     sqlite3_stmt *stmt = NULL;
     int rc = sqlite3_prepare_v2(d->handle, sql, -1, &stmt, NULL);
@@ -118,6 +118,15 @@ static int query_number(struct store_db *d, const char *sql, int64_t *ret, struc
     sqlite3_finalize(stmt);
     return rc == SQLITE_ROW ? 0
                             : store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, sql, err);
+}
+
+int store_db_set_version(struct store_db *d, int64_t version, struct err *err)
+{
+    char sql[48];
+
+    (void)snprintf(sql, sizeof(sql), "PRAGMA user_version=%ld", version);
+    d->version = version;
+    return store_db_run(d, sql, err);
 }
 
 static int newer_schema_error(const struct store_db *d, int64_t version, struct err *err)
@@ -209,7 +218,7 @@ static int use_wal(struct store_db *d, struct err *err)
     int rc = store_db_run(d, "PRAGMA journal_mode=WAL; PRAGMA wal_autocheckpoint=0;", err);
 
     if (rc == 0)
-        rc = query_number(d, "PRAGMA page_size", &d->page_bytes, err);
+        rc = store_db_query_number(d, "PRAGMA page_size", &d->page_bytes, err);
     if (rc < 0)
         return rc;
     sqlite3_wal_hook(d->handle, on_wal, d);
@@ -344,13 +353,13 @@ static int read_or_create_schema(struct store_db *d, struct err *err)
     int rc = configure(d, err);
 
     if (rc == 0)
-        rc = query_number(d, "PRAGMA application_id", &application, err);
+        rc = store_db_query_number(d, "PRAGMA application_id", &application, err);
     if (rc == 0)
-        rc = query_number(d, "PRAGMA user_version", &version, err);
+        rc = store_db_query_number(d, "PRAGMA user_version", &version, err);
     if (rc == 0)
-        rc = query_number(d, "SELECT count(*) FROM sqlite_schema", &tables, err);
+        rc = store_db_query_number(d, "SELECT count(*) FROM sqlite_schema", &tables, err);
     if (rc == 0)
-        rc = query_number(
+        rc = store_db_query_number(
             d, "SELECT count(*) FROM sqlite_schema WHERE name = 'sqlite_autoindex_rows_1'",
             &indexes, err);
     if (rc < 0)

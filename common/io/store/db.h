@@ -105,6 +105,8 @@ MUST_CHECK int store_db_set_aside(const char *file, char *ret_name, size_t size,
  * database. The database is not modified. on_row returns false to stop. */
 void store_db_rescue(const char *damaged, const char *vfs,
                      bool (*on_row)(const struct store_db_row *row, void *arg), void *arg);
+/* Returns the format of a damaged database, or the current format if it cannot be read. */
+int64_t store_db_format(const char *damaged, const char *vfs);
 /* Copies the readable rows of a damaged database into the empty database d, and stores their number
  * in *ret_rows. Uses one transaction, so d gets no rows on failure. */
 MUST_CHECK int store_db_salvage(struct store_db *d, const char *damaged, uint64_t *ret_rows,

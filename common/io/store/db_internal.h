@@ -17,6 +17,9 @@
 
 int store_db_fail(const struct store_db *d, int rc, const char *what, struct err *err);
 int store_db_run(struct store_db *d, const char *sql, struct err *err);
+int store_db_query_number(struct store_db *d, const char *sql, int64_t *ret, struct err *err);
+/* Sets the format of the database as part of the current transaction. */
+int store_db_set_version(struct store_db *d, int64_t version, struct err *err);
 /* Executes and resets a statement that returns no rows. */
 int store_db_step(struct store_db *d, sqlite3_stmt *stmt, const char *what, struct err *err);
 

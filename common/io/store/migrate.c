@@ -88,19 +88,13 @@ static int keep_copy(const struct store_db *d, const char *path, struct err *err
 static int write_converted(struct store *s, struct err *err)
 {
     struct store_db *d = &s->db;
-    char sql[40];
     int rc = store_db_begin(d, err);
 
     for (size_t i = 0; i < s->converted.n && rc == 0; i++)
         rc = store_db_apply(d, &s->converted.v[i], d->seq, err);
-    (void)snprintf(sql, sizeof(sql), "PRAGMA user_version=%d", STORE_SCHEMA);
     if (rc == 0)
-        rc = store_db_run(d, sql, err);
-    if (rc == 0)
-        rc = store_db_commit(d, d->seq, err);
-    if (rc == 0)
-        d->version = STORE_SCHEMA;
-    return rc;
+        rc = store_db_set_version(d, STORE_SCHEMA, err);
+    return rc < 0 ? rc : store_db_commit(d, d->seq, err);
 }
 
 static int convert_rows_table(struct store_db *d, struct err *err)

@@ -260,8 +260,7 @@ int store_load(struct store *s, struct store_opening *opening, uint64_t any_orde
     struct err local = {0};
     int rc = -EIO;
 
-    /* Salvaged rows may be in any format. */
-    s->migration.format = opening->damaged ? 1 : s->db.version;
+    s->migration.format = s->salvage_pending ? store_db_format(s->aside, s->vfs) : s->db.version;
     for (int i = 0; i < LOAD_ATTEMPTS && rc < 0 && s->db.handle != NULL; i++) {
         rc = store_db_scan_prefetched(&s->db, any_order, load_row, &l, &local);
         if (rc == 0)

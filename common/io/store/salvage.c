@@ -1,6 +1,7 @@
 /* Recovery from corruption. Moves corrupt rows to a separate table, renames a damaged database, and
  * copies its readable rows into a new one. */
 #include "common/io/store/db_internal.h"
+#include "common/io/store/store.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -126,6 +127,18 @@ void store_db_rescue(const char *damaged, const char *vfs,
     store_db_close(&from);
 }
 
+int64_t store_db_format(const char *damaged, const char *vfs)
+{
+    struct store_db d = {.file = damaged, .vfs = vfs};
+    int64_t version = 0;
+    struct err ignored;
+
+    if (open_damaged(&d, vfs))
+        (void)store_db_query_number(&d, "PRAGMA user_version", &version, &ignored);
+    store_db_close(&d);
+    return version >= 1 && version < STORE_SCHEMA ? version : STORE_SCHEMA;
+}
+
 struct salvage {
     struct store_db *to;
     uint64_t rows, seq;
@@ -152,6 +165,8 @@ int store_db_salvage(struct store_db *d, const char *damaged, uint64_t *ret_rows
     struct salvage sv = {.to = d, .err = err, .seq = d->seq};
 
     sv.rc = store_db_begin(d, err);
+    if (sv.rc == 0) /* The rows keep their format, so that the migration still converts them. */
+        sv.rc = store_db_set_version(d, store_db_format(damaged, d->vfs), err);
     if (sv.rc == 0)
         store_db_rescue(damaged, d->vfs, copy_row, &sv);
     if (sv.rc == 0)

@@ -176,12 +176,13 @@ static bool list_paged_alerts(struct members *all, struct str id, struct json_ob
     struct buf text CLEARED = BUF_EMPTY;
     struct json_writer w;
     struct json_object *written = NULL;
+    int64_t until_ms = min_i64(number(o, "step_at_ms"), INT64_MAX / 2) + STEP_SPREAD_MS;
 
     if (member_of(o, "owners") != NULL || member_of(o, "told_known") != NULL ||
         flag(o, "resolved") || number(o, "step") < 0)
         return false;
     for (size_t n = first_member(all, id); n < all->n && str_eq(all->v[n].incident, id); n++) {
-        if (all->v[n].first_seen_ms - STEP_SPREAD_MS <= number(o, "step_at_ms"))
+        if (all->v[n].first_seen_ms <= until_ms)
             stream_cursors_add_row(&paged, all->v[n].stream, all->v[n].epoch, all->v[n].episode);
     }
     json_begin(&w, &text);

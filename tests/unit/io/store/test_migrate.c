@@ -257,7 +257,10 @@ static void salvaged_rows_are_converted(void **state UNUSED)
     store_bench_run_sql(&b, "UPDATE meta SET crc = crc + 1");
     open_with_converter();
     assert_true(b.opening.damaged);
-    assert_int_equal(converted_format, 1); /* The format of the damaged database is unknown. */
+    assert_int_equal(converted_format, 2);
+    assert_loaded_rows(true);
+    crash(); /* The salvaged rows are committed, but their conversions are not. */
+    open_with_converter();
     assert_loaded_rows(true);
     (void)migrate();
     crash();
