@@ -50,14 +50,15 @@ int client_check_url(struct str url, struct arena *a, struct url_parts *ret, str
 
 void client_escape_url(struct str url, struct buf *b)
 {
-    size_t from = str_find_char(url, ':') + strlen("://");
+    size_t from = str_find_char(url, ':') + strlen("://"), user_end = 0;
 
-    while (from < url.n && strchr("/?#", url.p[from]) == NULL)
-        from++;
+    for (; from < url.n && strchr("/?#", url.p[from]) == NULL; from++)
+        user_end = url.p[from] == '@' ? from : user_end;
     for (size_t i = 0; i < url.n; i++) {
         unsigned char ch = (unsigned char)url.p[i];
 
-        if (i >= from && (ch >= 0x80 || (ch != '\0' && strchr(" \"<>\\^`{|}", ch) != NULL)))
+        if ((i < user_end && ch == '@') ||
+            (i >= from && (ch >= 0x80 || (ch != '\0' && strchr(" \"<>\\^`{|}", ch) != NULL))))
             buf_add_fmt(b, "%%%02X", ch);
         else
             buf_add_char(b, (char)ch);

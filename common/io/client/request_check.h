@@ -20,5 +20,5 @@ MUST_CHECK int client_check_url(struct str url, struct arena *a, struct url_part
 
 /* Percent-encodes spaces, non-ASCII bytes and other characters that are invalid after the authority
  * of a URL. Templates can insert these from label values. Control characters are left unchanged, so
- * that validation rejects them. */
+ * that validation rejects them. As in Go, the credentials end at the last "@" of the authority. */
 void client_escape_url(struct str url, struct buf *b);

@@ -223,6 +223,9 @@ static void request_credentials_override_http_config(void **state)
     request_url(f, url, &c); /* Credentials in the URL also override http_config. */
     assert_sent(f, "Authorization: Basic YTpi\r\n");
     assert_not_sent(f, "Bearer");
+    (void)snprintf(url, sizeof(url), "http://a@x:b@c@127.0.0.1:%u/ok", raw_server_port(f->server));
+    request_url(f, url, &c);
+    assert_sent(f, "Authorization: Basic YUB4OmJAYw==\r\n");
 }
 
 static void http_headers_are_added(void **state)
