@@ -18,8 +18,9 @@ static void add_resolve_time(struct row_migration *m, struct row_op *row)
         json_view_find(o, STR("resolved_ms")) != NULL ||
         JSON_GET(o, NULL, INTO("ends_at_ms", &ends_ms)) < 0)
         return;
-    row->value = arena_fmt(m->arena, "{\"resolved_ms\":%ld," STR_FMT, ends_ms,
-                           STR_ARG(str_sub(row->value, str_find_char(row->value, '{') + 1, row->value.n)));
+    row->value =
+        arena_fmt(m->arena, "{\"resolved_ms\":%ld," STR_FMT, ends_ms,
+                  STR_ARG(str_sub(row->value, str_find_char(row->value, '{') + 1, row->value.n)));
 }
 
 /* Up to 0.8.0, these rows recorded that all nodes support a feature. */
