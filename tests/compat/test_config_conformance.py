@@ -188,6 +188,9 @@ INHERITED = {
 }
 PAIRS = {  # both come from global, when the entry has neither
     "telegram": [("bot_token", "telegram_bot_token")],
+    "opsgenie": [("api_key", "opsgenie_api_key")],
+    "victorops": [("api_key", "victorops_api_key")],
+    "rocketchat": [("token", "rocketchat_token"), ("token_id", "rocketchat_token_id")],
     "wechat": [("api_secret", "wechat_api_secret")],
     "mattermost": [("webhook_url", "mattermost_webhook_url")],
     "email": [("auth_password", "smtp_auth_password"), ("auth_secret", "smtp_auth_secret")],

@@ -51,8 +51,9 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     KEY(api_key, SECRET, "API key of the Opsgenie integration.", .global = "opsgenie_api_key",
-        .rendering = CONFIG_AS_TEXT),
-    KEY_FILE(api_key, .global = "opsgenie_api_key_file", .rendering = CONFIG_AS_TEXT),
+        .global_with = "api_key_file", .rendering = CONFIG_AS_TEXT),
+    KEY_FILE(api_key, .global = "opsgenie_api_key_file", .global_with = "api_key",
+             .rendering = CONFIG_AS_TEXT),
     KEY(api_url, URL, "Base URL of the Opsgenie API.", .global = "opsgenie_api_url"),
     KEY(message, TEMPLATE, "Title of the Opsgenie alert.",
         .fallback = TEMPLATE_CALL("opsgenie.default.message")),
@@ -90,10 +91,6 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
         return err_set(err, -EINVAL, "no global OpsGenie URL set");
     if (c->api_key.n == 0 && c->api_key_file.n == 0)
         return err_set(err, -EINVAL, "no global OpsGenie API Key set either inline or in a file");
-    /* The key and the key file are inherited separately from `global`. If both are set, the inline
-     * key wins. */
-    if (c->api_key.n > 0)
-        c->api_key_file = STR_EMPTY;
     c->api_url = url_with_slash(a, c->api_url);
     return 0;
 }

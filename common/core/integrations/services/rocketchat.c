@@ -68,17 +68,11 @@ static const struct config_field fields[] = {
     HTTP_CONFIG,
     KEY(api_url, URL, "URL of the Rocket.Chat server.", .global = "rocketchat_api_url"),
     KEY(token_id, SECRET, "ID of the Rocket.Chat user that posts the messages.",
-        .global = "rocketchat_token_id"),
-    KEY(token_id_file, FILE,
-        "Path to a file that contains the user ID. Takes precedence over a `token_id` inherited "
-        "from `global`.",
-        .excludes_previous = true, .global = "rocketchat_token_id_file"),
+        .global = "rocketchat_token_id", .global_with = "token_id_file"),
+    KEY_FILE(token_id, .global = "rocketchat_token_id_file", .global_with = "token_id"),
     KEY(token, SECRET, "Access token of the Rocket.Chat user that posts the messages.",
-        .global = "rocketchat_token"),
-    KEY(token_file, FILE,
-        "Path to a file that contains the access token. Takes precedence over a `token` inherited "
-        "from `global`.",
-        .excludes_previous = true, .global = "rocketchat_token_file"),
+        .global = "rocketchat_token", .global_with = "token_file"),
+    KEY_FILE(token, .global = "rocketchat_token_file", .global_with = "token"),
     KEY(channel, TEMPLATE, "Channel or user to send the message to."),
     KEY(color, TEMPLATE, "Color of the attachment's left border.", .fallback = DEFAULT_COLOR),
     KEY(title, TEMPLATE, "Title of the attachment.",
@@ -103,18 +97,12 @@ static const struct config_field fields[] = {
 static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,
                     struct err *err)
 {
-    struct rocketchat_config *c = config;
+    const struct rocketchat_config *c = config;
 
     if (c->token_id.n == 0 && c->token_id_file.n == 0)
         return err_set(err, -EINVAL, "no global Rocketchat TokenID set either inline or in a file");
     if (c->token.n == 0 && c->token_file.n == 0)
         return err_set(err, -EINVAL, "no global Rocketchat Token set either inline or in a file");
-    /* Inline values and files are inherited separately from `global`. If both are set, the file
-     * wins. */
-    if (c->token_id_file.n > 0)
-        c->token_id = STR_EMPTY;
-    if (c->token_file.n > 0)
-        c->token = STR_EMPTY;
     return 0;
 }
 

@@ -165,12 +165,10 @@ static int complete(void *config, const struct am_global *g, struct arena *a UNU
 
     bool authorized = c->http_config != g->http_config && c->http_config->authorization != NULL;
 
-    if (!slack_has_token(c) && c->api_url.n == 0 && !authorized) {
+    if (!slack_has_token(c) && !has_url(c) && !authorized) {
         c->app_token = g->slack_app_token;
         c->app_token_file = g->slack_app_token_file;
     }
-    if (slack_has_token(c)) /* A token takes precedence over api_url_file. */
-        c->api_url_file = STR_EMPTY;
     if (!has_url(c) && !slack_has_token(c)) {
         c->api_url = g->slack_api_url;
         c->api_url_file = g->slack_api_url_file;

@@ -24,8 +24,8 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     KEY(api_key, SECRET, "API key of the VictorOps REST endpoint integration.",
-        .global = "victorops_api_key"),
-    KEY_FILE(api_key, .global = "victorops_api_key_file"),
+        .global = "victorops_api_key", .global_with = "api_key_file"),
+    KEY_FILE(api_key, .global = "victorops_api_key_file", .global_with = "api_key"),
     KEY(api_url, URL, "Base URL of the VictorOps REST endpoint.", .global = "victorops_api_url",
         .always = true),
     KEY(routing_key, TEMPLATE,
@@ -75,10 +75,6 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
         return err_set(err, -EINVAL, "no global VictorOps URL set");
     if (c->api_key.n == 0 && c->api_key_file.n == 0)
         return err_set(err, -EINVAL, "no global VictorOps API Key set");
-    /* The key and the key file are inherited separately from `global`. If both are set, the inline
-     * key wins. */
-    if (c->api_key.n > 0)
-        c->api_key_file = STR_EMPTY;
     c->api_url = url_with_slash(a, c->api_url);
     return 0;
 }
