@@ -24,8 +24,9 @@ def index():
         return []
     with open(path, encoding="utf-8") as f:
         rows = [line.rstrip("\n").split("\t") for line in f][1:]
-    since_0_35 = {"own/ti-weekdays-wraps.yml": "valid"}  # the index has the verdicts of 0.34
-    return [(row[0], since_0_35.get(row[0], row[1]), row[2]) for row in rows]
+    # The index has the verdicts of 0.34. Alertmanager has accepted these files since then.
+    now_valid = {"own/ti-weekdays-wraps.yml", "own/ti-months-reversed.yml", "own/webhook-templated-url-am-function-unknown-at-load.yml"}
+    return [(row[0], "valid" if row[0] in now_valid else row[1], row[2]) for row in rows]
 
 
 with_folder = pytest.mark.skipif(not index(), reason="TOCSIN_CONFORMANCE names no folder with config/INDEX.tsv")

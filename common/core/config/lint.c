@@ -7,6 +7,7 @@
 #include "common/core/model/label_warnings.h"
 #include "common/core/model/matcher_contradictions.h"
 #include "common/core/model/matcher_warnings.h"
+#include "common/core/route/route_equivalence.h"
 
 #include <stdlib.h>
 
@@ -273,37 +274,24 @@ static void lint_shadows(const struct route *parent, bool *shadowed, struct erro
     arena_free(s.arena);
 }
 
-static int cmp_key(const void *a, const void *b)
+#define COLLIDING_ROUTES \
+    "this route has the same matchers and receiver as the route on line %d, but other settings, " \
+    "so one can suppress the other's notifications; merge the routes or use different receivers"
+
+/* Reports routes whose separate groups share entries in the notification log. For routes with
+ * different parents this is only a note, so that `--strict` keeps accepting such files. */
+static void lint_keys(const struct route *root, struct error_list *ret)
 {
-    const struct route *const *x = a, *const *y = b;
-    int c = str_cmp((*x)->key, (*y)->key);
-    size_t a_at = (*x)->receiver->index, b_at = (*y)->receiver->index;
+    size_t n;
+    const struct route **v = routes_sorted_by_key(root, &n);
 
-    if (c == 0)
-        c = (a_at > b_at) - (a_at < b_at);
-    return c != 0
-               ? c
-               : ((*x)->child_index > (*y)->child_index) - ((*x)->child_index < (*y)->child_index);
-}
-
-static void lint_keys(const struct route *parent, struct error_list *ret)
-{
-    const struct route **v = xcalloc(parent->children_n + 1, sizeof(const struct route *));
-
-    for (size_t i = 0; i < parent->children_n; i++)
-        v[i] = parent->children[i];
-    if (parent->children_n > 1)
-        qsort(v, parent->children_n, sizeof(*v), cmp_key); /* NOLINT(bugprone-sizeof-expression) */
-    for (size_t i = 1; i < parent->children_n; i++) {
-        if (!str_eq(v[i - 1]->key, v[i]->key))
+    for (size_t i = 1; i < n; i++) {
+        if (!routes_collide(v[i - 1], v[i]) || routes_are_equivalent(v[i - 1], v[i]))
             continue;
-        /* Equal keys only collide for the same receiver, because the notification log also keys on
-         * the receiver. */
-        if (v[i - 1]->receiver == v[i]->receiver)
-            error_list_add(ret, v[i]->line,
-                           "this route has the same matchers and receiver as the route on line %d, "
-                           "so their groups can have the same key and share notification state",
-                           v[i - 1]->line);
+        if (v[i - 1]->parent == v[i]->parent)
+            error_list_add(ret, v[i]->line, COLLIDING_ROUTES, v[i - 1]->line);
+        else
+            error_list_add_note(ret, v[i]->line, COLLIDING_ROUTES, v[i - 1]->line);
     }
     free(v);
 }
@@ -371,7 +359,6 @@ static void lint_route(const struct route *r, bool reached, int64_t wall_ms, boo
     lint_repeat(r, ret);
     lint_active(r, wall_ms, ret);
     lint_shadows(r, shadowed, ret);
-    lint_keys(r, ret);
     for (size_t i = 0; i < r->children_n; i++)
         lint_route(r->children[i], reached && !shadowed[i], wall_ms, receivers, ret);
     free(shadowed);
@@ -385,6 +372,7 @@ void config_lint(const struct am_config *c, struct lint_options options, struct 
 
     lint_inhibitions(c, ret);
     lint_route(c->root, true, options.wall_ms, receivers, ret);
+    lint_keys(c->root, ret);
     lint_receivers(c, receivers, options.receivers_elsewhere, ret);
     lint_intervals(c, ret);
     free(receivers);

@@ -4,6 +4,7 @@
 
 #include "common/base/arrays.h"
 #include "common/base/hash.h"
+#include "common/core/route/route_equivalence.h"
 
 /* ---- stable route IDs (places) ---- */
 
@@ -55,8 +56,10 @@ void groups_set_tree(struct groups *g, const struct route *root)
 
     free(g->places);
     free(g->place_of);
+    free(g->owner_of);
     assign_places(root, 0, &all);
     g->root = root;
+    g->owner_of = routes_first_equivalents(root);
     g->places = all.v;
     g->places_n = all.n;
     g->place_of = xcalloc(all.n, sizeof(*g->place_of));
@@ -148,7 +151,7 @@ int groups_regroup(struct groups *g, const struct route *root, struct alert *a,
 
         next = m->next;
         for (size_t i = 0; i < routes.n && !matches; i++)
-            matches = routes.v[i] == group->route;
+            matches = g->owner_of[routes.v[i]->index] == group->route;
         if (matches)
             continue;
         groups_alert_remove(g, m);

@@ -215,6 +215,7 @@ void groups_free(struct groups *g)
     groups_rows_clear(g);
     free(g->places);
     free(g->place_of);
+    free(g->owner_of);
     free(g);
 }
 
@@ -278,13 +279,14 @@ int groups_insert_all(struct groups *g, struct route_list routes, struct alert *
     int result = 0;
 
     for (size_t i = 0; i < routes.n; i++) {
+        const struct route *r = g->owner_of[routes.v[i]->index];
         struct group *group;
 
-        if (wanted.ask != NULL && !wanted.ask(a, routes.v[i], labels, wanted.arg)) {
+        if (wanted.ask != NULL && !wanted.ask(a, r, labels, wanted.arg)) {
             in_all_groups = false;
             continue;
         }
-        group = group_for(g, routes.v[i], a, labels, wanted.ask == NULL, now, scratch);
+        group = group_for(g, r, a, labels, wanted.ask == NULL, now, scratch);
         if (group == NULL)
             result = -ENOSPC;
         else if (member_find(a, group) == NULL)

@@ -86,6 +86,8 @@ struct groups {
     struct place *places;          /* sorted by stable route ID */
     uint64_t *place_of;            /* stable route IDs, indexed by route index */
     size_t places_n;
+    /* For each route index, the route that holds the groups. Equivalent routes share one. */
+    const struct route **owner_of;
     TAILQ_HEAD(, group) dirty;
     size_t dirty_n;
     struct {

@@ -31,6 +31,14 @@ static bool day_in(struct interval_range r, const struct civil *c)
     return begin <= n && c->day >= begin && c->day <= end;
 }
 
+/* A range such as friday:monday or november:february wraps around the end of the week or year. */
+static bool in_cyclic_range(struct interval_range r, int64_t value)
+{
+    if (r.begin > r.end)
+        return value >= r.begin || value <= r.end;
+    return value >= r.begin && value <= r.end;
+}
+
 static bool range_matches(enum interval_field_id id, struct interval_range r, const struct civil *c)
 {
     switch (id) {
@@ -38,13 +46,11 @@ static bool range_matches(enum interval_field_id id, struct interval_range r, co
         return c->minute >= r.begin && c->minute < r.end &&
                (r.weekdays == 0 || (r.weekdays >> c->weekday & 1) != 0);
     case INTERVAL_WEEKDAYS:
-        if (r.begin > r.end) /* A range such as friday:monday wraps around the end of the week. */
-            return c->weekday >= r.begin || c->weekday <= r.end;
-        return c->weekday >= r.begin && c->weekday <= r.end;
+        return in_cyclic_range(r, c->weekday);
     case INTERVAL_DAYS_OF_MONTH:
         return day_in(r, c);
     case INTERVAL_MONTHS:
-        return c->month >= r.begin && c->month <= r.end;
+        return in_cyclic_range(r, c->month);
     case INTERVAL_YEARS:
         return c->year >= r.begin && c->year <= r.end;
     case INTERVAL_FIELDS:

@@ -91,26 +91,35 @@ static bool check_days(struct field_parser *r, struct interval_range v)
     return begin <= end;
 }
 
-static const char *month_word(int64_t month)
+static bool is_month(int64_t number)
 {
-    return month >= 1 && month <= 12 ? interval_months[month - 1] : "";
+    return number >= 1 && number <= 12;
+}
+
+/* Numbers outside 1 to 12 are accepted, as in Alertmanager 0.34, unless the range wraps. */
+static bool check_months(struct field_parser *r, struct interval_range v)
+{
+    if (is_month(v.begin) && is_month(v.end))
+        return true;
+    if (v.begin <= v.end)
+        config_note(r->l, r->line,
+                    "month numbers must be between 1 and 12; Alertmanager 0.35 rejects this value");
+    else
+        config_error(r->l, r->line, "%lld is not a valid month: out of range",
+                     (long long)(is_month(v.begin) ? v.end : v.begin));
+    return v.begin <= v.end;
 }
 
 static bool check_range(struct field_parser *r, struct interval_range v)
 {
     if (r->id == INTERVAL_DAYS_OF_MONTH)
         return check_days(r, v);
-    if (r->id == INTERVAL_MONTHS && v.begin <= v.end && (v.begin < 1 || v.end > 12))
-        config_note(r->l, r->line,
-                    "month numbers must be between 1 and 12; Alertmanager 0.35 rejects this value");
+    if (r->id == INTERVAL_MONTHS)
+        return check_months(r, v);
     if (v.begin <= v.end || r->id == INTERVAL_WEEKDAYS)
         return true;
-    if (r->id == INTERVAL_MONTHS)
-        config_error(r->l, r->line, "end month %s is before start month %s", month_word(v.end),
-                     month_word(v.begin));
-    else
-        config_error(r->l, r->line, "end year %lld is before start year %lld", (long long)v.end,
-                     (long long)v.begin);
+    config_error(r->l, r->line, "end year %lld is before start year %lld", (long long)v.end,
+                 (long long)v.begin);
     return false;
 }
 
@@ -299,7 +308,8 @@ static const struct config_field interval_fields[] = {
            "Days of the month or inclusive ranges, such as `15` or `1:5`. Negative numbers count "
            "from the end of the month, so `-1` is the last day."),
     RANGES(months, INTERVAL_MONTHS,
-           "Month names, month numbers or inclusive ranges, such as `december` or `1:3`."),
+           "Month names, month numbers or inclusive ranges, such as `december`, `1:3` or "
+           "`november:february`."),
     RANGES(years, INTERVAL_YEARS, "Years or inclusive ranges, such as `2030` or `2030:2032`."),
     KEY(location, STR,
         "IANA time zone in which the entry is evaluated, such as `Europe/Berlin`, or `Local` for "

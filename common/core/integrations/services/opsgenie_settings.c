@@ -18,7 +18,7 @@ static int check_responder(void *config, struct arena *a UNUSED, struct err *err
             err, -EINVAL,
             "opsGenieConfig responder has to have at least one of id, username or name specified");
     if (str_contains(c->type, STR("{{"))) {
-        if (template_check(c->type, TEMPLATE_BUILTINS, err) < 0)
+        if (template_check(c->type, TEMPLATE_ALL, err) < 0)
             return err_wrap(err, "opsGenieConfig responder type contains invalid template syntax");
     } else if (!STR_IS_ONE_OF_NOCASE(c->type, "team", "teams", "user", "escalation", "schedule")) {
         return err_set(err, -EINVAL,

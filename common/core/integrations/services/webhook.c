@@ -40,7 +40,7 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
 {
     const struct webhook_config *c = config;
 
-    if (str_contains(c->url, STR("{{")) && template_check(c->url, TEMPLATE_BUILTINS, err) < 0)
+    if (str_contains(c->url, STR("{{")) && template_check(c->url, TEMPLATE_ALL, err) < 0)
         return err_wrap(err, "invalid template syntax");
     return 0;
 }

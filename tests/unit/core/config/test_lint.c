@@ -151,9 +151,23 @@ static void warns_about_siblings_with_equal_group_keys(void **state)
                                   "  receiver: a\n"
                                   "  routes:\n"
                                   "  - {matchers: [a=b, c=d], continue: true}\n"
-                                  "  - {match: {c: d}, matchers: [a=b]}\n"),
+                                  "  - {match: {c: d}, matchers: [a=b], group_wait: 1s}\n"),
                         "6: this route has the same matchers and receiver as the route on line 5, "
-                        "so their groups can have the same key and share notification state\n");
+                        "but other settings, so one can suppress the other's notifications; merge "
+                        "the routes or use different receivers\n");
+    /* Routes with equal settings share their groups. */
+    assert_string_equal(lint(BASE "route:\n"
+                                  "  receiver: a\n"
+                                  "  routes:\n"
+                                  "  - {matchers: [a=b, c=d], continue: true}\n"
+                                  "  - {match: {c: d}, matchers: [a=b], group_wait: 30s}\n"),
+                        "");
+    assert_contains(lint(BASE "route:\n"
+                              "  receiver: a\n"
+                              "  routes:\n"
+                              "  - {routes: [{matchers: [a=b]}], continue: true}\n"
+                              "  - {routes: [{matchers: [a=b], group_wait: 1s}]}\n"),
+                    "6: this route has the same matchers and receiver as the route on line 5");
     /* Equal matchers with different receivers are the usual way to send an alert to two receivers,
      * so there is no warning. */
     assert_string_equal(lint("receivers: [{name: a}, {name: b}, {name: c}]\n"

@@ -101,8 +101,8 @@ static void error_messages_match_alertmanager(void **state)
         {"", "webhook", "{url: ''}", "webhook: one of url or url_file must be configured"},
         {"", "webhook", "{url: 'http://x/{{ .y'}",
          "webhook: invalid template syntax: template: :1:14: unclosed action"},
-        {"", "webhook", "{url: 'http://x/{{ .y | toUpper }}'}",
-         "webhook: invalid template syntax: template: :1:17: function \"toUpper\" not defined"},
+        {"", "webhook", "{url: 'http://x/{{ .y | upper }}'}",
+         "webhook: invalid template syntax: template: :1:17: function \"upper\" not defined"},
         {"", "webhook", "{url: 'http://x', max_alerts: -1}", "max_alerts must not be negative"},
         {"", "opsgenie", "{}",
          "opsgenie: no global OpsGenie API Key set either inline or in a file"},
@@ -159,6 +159,23 @@ static void error_messages_match_alertmanager(void **state)
         assert_null(parse_as("am.yml", text, &got, &warnings));
         if (strcmp(got, want) != 0)
             fail_msg("%s: %s", text, got);
+    }
+}
+
+static void validated_templates_can_use_all_functions(void **state)
+{
+    static const char *const entries[][2] = {
+        {"webhook", "{url: 'http://x/{{ .CommonLabels.team | toLower }}'}"},
+        {"opsgenie", "{api_key: k, responders: [{name: n, type: '{{ \"TEAM\" | toLower }}'}]}"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(entries); i++) {
+        const char *errors, *warnings;
+
+        am_config_free(
+            parse_as("am.yml", config_with("", entries[i][0], entries[i][1]), &errors, &warnings));
+        assert_string_equal(errors, "");
     }
 }
 
@@ -463,6 +480,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(error_messages_match_alertmanager),
+        cmocka_unit_test(validated_templates_can_use_all_functions),
         cmocka_unit_test(http_config_is_validated),
         cmocka_unit_test(conflicting_global_settings_are_rejected),
         cmocka_unit_test(unset_fields_get_defaults_and_global_values),
