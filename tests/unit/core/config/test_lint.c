@@ -1,9 +1,11 @@
 /* Tests the lint warnings for configurations that are valid but probably wrong. */
 #include "tests/lib/config_text.h"
+#include "tests/lib/integration_case.h"
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
 #include "common/core/config/lint.h"
+#include "common/core/config/lint_receivers.h"
 
 #define NOW_MS 1797724800000 /* 2026-12-20 */
 
@@ -205,7 +207,7 @@ static void warns_about_webhooks_to_incompatible_services(void **state)
         {"{url: 'https://discord.com/api/webhooks/1/x', payload: {content: x}}", NULL},
         {"{url: 'https://notdiscord.com/api/webhooks/1/x'}", NULL},
         {"{url: 'https://hooks.slack.com/workflows/T/x'}", NULL},
-        {"{url: 'https://api.opsgenie.com/v1/json/prometheus?apiKey=1'}", NULL},
+        {"{url: 'https://hooks.example.org/v1/json/prometheus?apiKey=1'}", NULL},
         {"{url: '{{ .CommonLabels.hook }}'}", NULL},
         {"{url_file: /run/hook}", NULL},
     };
@@ -236,6 +238,50 @@ static void warns_about_receivers_that_cannot_deliver(void **state)
         lint_integration("msteams", "{webhook_url: 'http://x'}, {webhook_url: 'http://y'}"),
         "3: receiver \"a\" uses msteams_configs, but Microsoft has retired Office 365 connectors; "
         "use msteamsv2_configs instead\n");
+}
+
+#define MAIL "to: a@example.org, from: b@example.org, "
+
+static void notes_when_a_service_ends_and_what_replaces_it(void **state)
+{
+    static const struct {
+        const char *kind, *entry, *date, *replacement; /* `date` is NULL if there is no note. */
+    } cases[] = {
+        {"opsgenie", "{api_key: k}", "2027-04-05", "api.atlassian.com/jsm/ops/integration/"},
+        {"opsgenie", "{api_key: k, api_url: 'https://api.eu.opsgenie.com'}", "2027-04-05", "Jira"},
+        {"opsgenie", "{api_key: k, api_url: 'https://api.atlassian.com/jsm/ops/integration/'}"},
+        {"webhook", "{url: 'https://api.opsgenie.com/v2/heartbeats/a/ping'}", "2027-04-05", "Jira"},
+        {"webhook", "{url: 'https://example.org/opsgenie.com'}"},
+        {"webhook", "{url_file: f}"},
+        {"msteamsv2", "{webhook_url: 'https://prod-7.northeurope.logic.azure.com:443/workflows/1'}",
+         "2025-11-30", "api.powerplatform.com"},
+        {"msteamsv2", "{webhook_url: 'https://acme.webhook.office.com/webhookb2/1'}", "May 2026",
+         "workflow"},
+        {"msteamsv2", "{webhook_url: 'https://a.environment.api.powerplatform.com:443/1'}"},
+        {"email",
+         "{" MAIL "smarthost: 'SMTP.Office365.com:587', auth_username: u, auth_password_file: f}",
+         "December 2026", "auth_oauth2"},
+        {"email", "{" MAIL "smarthost: 'smtp.office365.com:587', auth_username: u, auth_oauth2: "
+                  "{client_id: c, client_secret: s, token_url: 'https://login.example.org/'}}"},
+        {"email",
+         "{" MAIL "smarthost: 'mail.example.org:587', auth_username: u, auth_password: p}"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct integration_case *c = case_new(cases[i].kind, cases[i].entry, NULL);
+        struct error_list found = {0};
+
+        lint_receiver(&c->receivers.v[0], &found);
+        assert_int_equal(found.n, cases[i].date != NULL);
+        assert_int_equal(found.notes, found.n); /* A warning would make --strict fail. */
+        if (cases[i].date != NULL) {
+            assert_contains(found.v[0].text, cases[i].date);
+            assert_contains(found.v[0].text, cases[i].replacement);
+        }
+        error_list_clear(&found);
+        case_free(c);
+    }
 }
 
 static void warns_about_suspicious_matchers(void **state)
@@ -428,6 +474,7 @@ int main(void)
         cmocka_unit_test(warns_about_siblings_with_equal_group_keys),
         cmocka_unit_test(warns_about_webhooks_to_incompatible_services),
         cmocka_unit_test(warns_about_receivers_that_cannot_deliver),
+        cmocka_unit_test(notes_when_a_service_ends_and_what_replaces_it),
         cmocka_unit_test(warns_about_suspicious_matchers),
         cmocka_unit_test(warns_about_unreachable_receivers),
         cmocka_unit_test(warns_about_intervals_that_never_match),
