@@ -12,6 +12,9 @@
 #define IN_FLIGHT_DEFAULT 1024
 #define QUEUE_DEFAULT 16384
 #define QUEUE_BYTES_DEFAULT MIB(256)
+/* Pushover may block an IP address that has more concurrent requests (https://pushover.net/api). */
+#define PUSHOVER_ORIGIN "https://api.pushover.net"
+#define PUSHOVER_CONNECTIONS 2
 
 const char *client_outcome_name(enum client_outcome o)
 {
@@ -31,14 +34,14 @@ const char *client_outcome_name(enum client_outcome o)
 
 /* ---- Queues and pools ---- */
 
-static bool has_room(const struct client *c, const struct request_queue *l)
+static bool has_room(const struct request_queue *l)
 {
-    return l->in_flight - l->slow < c->opt.queue_connections;
+    return l->in_flight - l->slow < l->connections;
 }
 
 void client_queue_update(struct client *c, struct request_queue *l)
 {
-    bool ready = l->queued > 0 && has_room(c, l) && !l->waits_for_token;
+    bool ready = l->queued > 0 && has_room(l) && !l->waits_for_token;
 
     if (ready && !l->ready)
         TAILQ_INSERT_TAIL(&c->ready, l, link);
@@ -56,7 +59,8 @@ void client_queue_update(struct client *c, struct request_queue *l)
 
 /* Returns the queue for a request, creating it if necessary. The key is
  * "queue\0scheme://host:port\0tls profile transport background peer". The port is not normalized,
- * so spelling out the default port gives a separate queue, which is harmless. */
+ * so spelling out the default port gives a separate queue, which is harmless. The queue name is
+ * ignored for Pushover, because its limit applies to all receivers together. */
 struct request_queue *client_queue_for(struct client *c, const struct client_request *r,
                                        struct str origin, struct client_profile *profile,
                                        struct client_transport *transport)
@@ -64,11 +68,13 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
     const uintptr_t identity[] = {(uintptr_t)r->tls, (uintptr_t)profile, (uintptr_t)transport,
                                   r->is_background};
     size_t peer_n = r->tls != NULL ? r->peer.n : 0;
-    size_t n = r->queue.n + 1 + origin.n + 1 + sizeof(identity) + peer_n;
+    bool is_pushover = str_eq_c(origin, PUSHOVER_ORIGIN);
+    struct str name = is_pushover ? STR_EMPTY : r->queue;
+    size_t n = name.n + 1 + origin.n + 1 + sizeof(identity) + peer_n;
     struct request_queue *l;
     struct buf key CLEARED = BUF_UP_TO(n);
 
-    buf_add_str(&key, r->queue);
+    buf_add_str(&key, name);
     buf_add_char(&key, '\0');
     buf_add_str(&key, origin);
     buf_add_char(&key, '\0');
@@ -80,6 +86,7 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
     l = xcalloc(1, sizeof(*l) + n + 1);
     memcpy(l->key, key.p, key.n);
     l->key_n = n;
+    l->connections = is_pushover ? PUSHOVER_CONNECTIONS : c->opt.queue_connections;
     l->is_background = r->is_background;
     l->peer = (struct str){.p = l->key + n - peer_n, .n = peer_n};
     l->tls = r->tls != NULL ? tls_client_ref(r->tls) : NULL;
@@ -356,7 +363,7 @@ void client_flush(struct client *c)
  * total, so that a hung receiver leaves room for the others. */
 static bool is_full(const struct client *c, const struct request_queue *l, size_t bytes)
 {
-    bool starts_now = l->queued == 0 && has_room(c, l) && c->stats.in_flight < c->opt.in_flight_max;
+    bool starts_now = l->queued == 0 && has_room(l) && c->stats.in_flight < c->opt.in_flight_max;
 
     return !starts_now && (c->stats.queued >= c->opt.queue_max ||
                            l->queued >= c->opt.queue_max - c->opt.queue_max / 2 ||

@@ -80,7 +80,8 @@ struct request_queue {
     struct client_transport *transport; /* Counted reference, or NULL. */
     struct call_list calls;
     size_t in_flight, queued, queued_bytes;
-    size_t slow; /* Number of slow calls in flight. They do not count toward queue_connections. */
+    size_t connections; /* Maximum number of calls in flight. */
+    size_t slow;        /* Number of slow calls in flight. They do not count toward the maximum. */
     bool ready, waits_for_token;
     size_t key_n;
     char key[];

@@ -16,6 +16,7 @@
 #define PUSHOVER_URL "https://api.pushover.net/1/"
 #define QUERY_BYTES_MAX 6000
 #define RETRY_MS_MIN (30 * MS_PER_S)
+#define RETRIES_MAX 50 /* Pushover stops after this many, even if the message has not expired. */
 /* No follow-up cancels a digest, so it repeats only for long enough to wake the user. */
 #define DIGEST_EXPIRE_MS_MAX (3 * MS_PER_MIN)
 
@@ -54,7 +55,8 @@ static const struct config_field fields[] = {
            "acknowledges it.",
            .fallback = "1m"),
     KEY_AT(expire, expire_ms, GO_TEXT,
-           "How long Pushover keeps repeating an emergency (priority 2) notification.",
+           "How long Pushover keeps repeating an emergency (priority 2) notification. It stops "
+           "earlier after 50 repeats.",
            .fallback = "1h"),
     KEY_AT(ttl, ttl_ms, GO_TEXT,
            "Time after which the message is deleted from the user's devices."),
@@ -151,6 +153,19 @@ static bool is_digest(const struct notice *n)
     return n->page != NULL && n->page->digest != NULL;
 }
 
+/* Returns the interval that Pushover is asked for, which is a whole number of seconds. */
+static int64_t retry_ms(const struct pushover_config *c)
+{
+    return max_i64(c->retry_ms / MS_PER_S * MS_PER_S, RETRY_MS_MIN);
+}
+
+/* Returns how long an emergency message rings if the user does not respond. The last retry does not
+ * count, so that a repeat of the policy that is due at the same time is not skipped. */
+static int64_t ringing_ms(const struct pushover_config *c)
+{
+    return min_i64(min_i64(c->expire_ms, PUSHOVER_EXPIRE_MS_MAX), (RETRIES_MAX - 1) * retry_ms(c));
+}
+
 /* Appends the request parameters, sorted by name. Empty strings are sent too. */
 static void add_query(struct buf *b, const struct integration_call *call, const struct texts *t)
 {
@@ -167,7 +182,7 @@ static void add_query(struct buf *b, const struct integration_call *call, const 
     if (c->monospace)
         query_add(b, "monospace", STR("1"));
     query_add(b, "priority", t->priority);
-    add_seconds(b, a, "retry", max_i64(c->retry_ms, RETRY_MS_MIN));
+    add_seconds(b, a, "retry", retry_ms(c));
     query_add(b, "sound", t->sound);
     if (is_page(call->notice))
         query_add(b, "tags", page_tag(call));
@@ -220,7 +235,7 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
     if (is_page(call->notice) && call->notice->page->repeats_open)
         return 1;
     if (str_eq_c(t.priority, "2"))
-        call->escalates_ms = min_i64(c->expire_ms, PUSHOVER_EXPIRE_MS_MAX);
+        call->escalates_ms = ringing_ms(c);
     add_query(&query, call, &t);
     *ret = (struct engine_send){.method = "POST", .http = c->http_config};
     if (query.n <= QUERY_BYTES_MAX) {

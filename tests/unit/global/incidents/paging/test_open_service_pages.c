@@ -158,7 +158,7 @@ static void pushover_is_not_repeated_while_an_emergency_message_rings(void **sta
         const char *config;
         size_t messages;
     } cases[] = {
-        {CONFIG(PUSHOVER("")), 1},
+        {CONFIG(PUSHOVER(", retry: 2m")), 1},
         {CONFIG(PUSHOVER(", expire: 25m")), 2},
         {CONFIG(PUSHOVER(", priority: '1'")), 6},
         {CONFIG(PUSHOVER(", retrigger_after: 0s")), 6},
@@ -171,6 +171,32 @@ static void pushover_is_not_repeated_while_an_emergency_message_rings(void **sta
         setup(&w, cases[n].config, NULL);
         run(&w, 55 * MS_PER_MIN);
         assert_int_equal(w.sent.n, cases[n].messages);
+        world_clear(&w);
+    }
+}
+
+/* The policy repeats every 10 minutes, and the message would expire after an hour. */
+static void pushover_rings_again_after_its_50_retries(void **state)
+{
+    static const struct {
+        const char *config;
+        int64_t next_page_min;
+    } cases[] = {
+        {CONFIG(PUSHOVER(", retry: 30s")), 30},
+        {CONFIG(PUSHOVER(", retry: 1s")), 30}, /* Pushover's minimum is 30 seconds. */
+        {CONFIG(PUSHOVER(", retry: 45s")), 40},
+        {CONFIG(PUSHOVER("")), 50},
+    };
+
+    (void)state;
+    for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
+        struct world w;
+
+        setup(&w, cases[n].config, NULL);
+        run(&w, (cases[n].next_page_min - 1) * MS_PER_MIN);
+        assert_int_equal(count_requests(&w, "priority=2", ""), 1);
+        run(&w, 2 * MS_PER_MIN);
+        assert_int_equal(count_requests(&w, "priority=2", ""), 2);
         world_clear(&w);
     }
 }
@@ -314,6 +340,7 @@ int main(void)
         cmocka_unit_test(a_higher_severity_or_a_manual_escalation_triggers_again),
         cmocka_unit_test(a_repeat_to_another_address_is_a_new_page),
         cmocka_unit_test(pushover_is_not_repeated_while_an_emergency_message_rings),
+        cmocka_unit_test(pushover_rings_again_after_its_50_retries),
         cmocka_unit_test(pushover_rings_again_after_an_acknowledgement_has_ended),
         cmocka_unit_test(follow_ups_go_to_the_address_of_their_page),
         cmocka_unit_test(the_address_is_replicated_but_hidden_from_edges),
