@@ -121,7 +121,8 @@ def paging_settings(settings, federation, routes):
     ({"email": "alice@example.org", "smtp": "smtp.example.org:587"}, ["+1", 49], "1m15s"),
     pytest.param({"webhook": "https://pager.example.org/"}, [], "5m", marks=pytest.mark.long),
 ], ids=["email", "webhook"])
-def test_the_role_and_init_generate_the_same_configuration(tmp_path, contact, prefixes, interval):
+def test_the_role_and_init_generate_the_same_configuration(tmp_path, monkeypatch, contact, prefixes, interval):
+    monkeypatch.setenv("TZ", "America/Chicago")
     (tmp_path / "inventory.yml").write_text(yaml.safe_dump({
         "all": {"vars": {"tocsin_starter": {"user": "alice", "team_email": "alice@example.org", **contact},
                          "tocsin_phone_prefixes": prefixes, "tocsin_evaluation_interval": interval}},
@@ -139,6 +140,7 @@ def test_the_role_and_init_generate_the_same_configuration(tmp_path, contact, pr
     role = load(".rollout/next/files/global", ".rollout/next/files/sites/fra1")
     [people] = role[0].pop("user_files")
     role[0] |= yaml.safe_load((tmp_path / ".rollout/next/files/global" / people).read_text())
+    assert role[0]["time_zone"] == role[0]["schedules"][0]["time_zone"] == "America/Chicago"
     assert paging_settings(*role) == paging_settings(*load("init/g1", "init/fra1-e1"))
 
 

@@ -12,7 +12,6 @@
 #include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
 /* Returns the server's error message. The Alertmanager-compatible endpoints respond with a bare
  * JSON string. */
@@ -56,67 +55,28 @@ static int read_span(const struct cli_args *a, struct go_time *ret_start, struct
     return rc;
 }
 
-static void put_repeat(struct json_writer *w, const struct cli_args *a)
-{
-    if (cli_get(a, "every") == NULL)
-        return;
-    json_key_object(w, "annotations");
-    cli_put_option(w, "repeat_every", a, "every");
-    cli_put_option(w, "repeat_zone", a, "time-zone");
-    json_close_object(w);
-}
-
-/* Returns the name of this machine's time zone, or an example if it has no name. */
-static const char *local_zone_name(void)
-{
-    char link[256] = "";
-    const char *name = getenv("TZ"), *in_path;
-
-    if (name == NULL)
-        name = readlink("/etc/localtime", link, sizeof(link) - 1) > 0 ? link : "";
-    in_path = strstr(name, "zoneinfo/");
-    name = in_path != NULL ? in_path + strlen("zoneinfo/") : name + (name[0] == ':');
-    return name[0] != '\0' && zoneinfo_known(str_from(name), cli_zones()) ? cli_text("%s", name)
-                                                                          : "REGION/CITY";
-}
-
-static void warn_of_repeats_in_utc(const struct cli_args *a)
-{
-    int64_t now_ms = clock_wall_ms(), every_ms = 0;
-    bool has_clock_change = false;
-
-    if (cli_get(a, "time-zone") != NULL ||
-        duration_parse(str_from(cli_get(a, "every")), &every_ms, NULL) < 0 ||
-        every_ms % MS_PER_DAY != 0)
-        return;
-    for (int day = 0; day < 366; day += 14)
-        has_clock_change |=
-            zoneinfo_offset_s(STR("Local"), now_ms + day * MS_PER_DAY, cli_zones()) !=
-            zoneinfo_offset_s(STR("Local"), now_ms, cli_zones());
-    if (has_clock_change)
-        cli_warn("the window repeats in UTC, so its local time changes with daylight saving time; "
-                 "to keep the local time, add --time-zone %s",
-                 local_zone_name());
-}
-
 static int make_body(const struct cli_args *a, struct arena *arena, struct buf *b, struct err *err)
 {
     struct go_time start = go_time_from_ms(clock_wall_ms()), end = start;
     const char *comment = cli_get(a, "comment");
     struct matchers m CLEARED_MATCHERS = {0};
     struct json_writer w = {.out = b};
+    struct label repeat[] = {{STR("repeat_every"), str_from(cli_get(a, "every"))},
+                             {STR("repeat_zone"), str_from(cli_get(a, "time-zone"))}};
+    struct labels annotations = {.v = repeat, .n = repeat[1].value.n > 0 ? 2 : 1};
 
     if (read_span(a, &start, &end, err) < 0 ||
+        silences_add_repeat_zone(a, start, &annotations, err) < 0 ||
         args_matchers(a->args, a->args_n, MATCHER_FALLBACK, arena, &m, err) < 0)
         return -EINVAL;
     silences_warn(&m);
-    warn_of_repeats_in_utc(a);
     json_open_object(&w);
     JSON_PUT(&w, KV("comment", comment != NULL ? comment : "planned maintenance"),
              KV("createdBy", ""), KV("startsAt", args_time_text(arena, start)),
              KV("endsAt", args_time_text(arena, end)));
     silences_put_matchers(&w, &m);
-    put_repeat(&w, a);
+    if (cli_get(a, "every") != NULL)
+        labels_put_json(&w, "annotations", annotations);
     json_close_object(&w);
     return 0;
 }
@@ -285,9 +245,9 @@ static const struct cli_command commands[] = {
                 "The command prints the ID of the window to standard output, and a summary of\n"
                 "the affected alerts to standard error.\n\n" CLI_HELP_MATCHERS "\n\n" CLI_HELP_TIMES
                 "\n\n"
-                "Use --time-zone to choose a different time zone. A recurring window keeps\n"
-                "its start and end in that zone when daylight saving time starts or ends.\n"
-                "Without --time-zone, a recurring window keeps its time of day in UTC.\n\n"
+                "Use --time-zone to choose a different time zone. A window that repeats in\n"
+                "whole days keeps its start and end in the time zone of --start when daylight\n"
+                "saving time starts or ends.\n\n"
                 "Examples:\n"
                 "  tocsinctl maintenance add site=ams1 -d 2h -c \"installing new racks\"\n"
                 "  tocsinctl maintenance add team=storage --start \"2026-03-24 02:00\" -d 2h \\\n"

@@ -175,7 +175,8 @@ static int make_silence(const struct cli_args *a, const struct am *am, struct bu
         return -EINVAL;
     if (cli_on(a, "require-comment") && comment.n == 0)
         return err_set(err, -EINVAL, "comment required by config");
-    if (args_labels(pairs, pairs_n, "annotations", am->mode, am->arena, &annotations, err) < 0)
+    if (args_labels(pairs, pairs_n, "annotations", am->mode, am->arena, &annotations, err) < 0 ||
+        silences_add_repeat_zone(a, start, &annotations, err) < 0)
         return -EINVAL;
     silences_warn(&m);
     json_open_object(&w);

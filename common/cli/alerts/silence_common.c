@@ -1,8 +1,11 @@
 #include "common/cli/alerts/silence_common.h"
 
+#include "common/base/text/time_text.h"
 #include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/human_output.h"
+#include "common/cli/lib/local_zone.h"
 #include "common/cli/lib/table.h"
+#include "common/cli/lib/time_args.h"
 
 static void add_matcher(struct buf *b, struct json_object *o)
 {
@@ -83,6 +86,36 @@ void silences_print_scope(const struct am *am)
                              "To silence at every site, add --all-sites.",
                              STR_ARG(am_text_of(node.json, "site")));
     }
+}
+
+/* A start time is local unless it names UTC or another zone's offset. */
+static bool starts_in_local_zone(struct str text, struct go_time start)
+{
+    int64_t ms;
+
+    return text.n == 0 || duration_parse(text, &ms, NULL) == 0 ||
+           (!str_eq_c(start.zone, "UTC") &&
+            start.offset_s == local_zone_offset_s(time_wall_ms(start)));
+}
+
+int silences_add_repeat_zone(const struct cli_args *a, struct go_time start,
+                             struct labels *annotations, struct err *err)
+{
+    const char *zone;
+    int64_t every_ms;
+
+    if (labels_get(*annotations, STR("repeat_zone")).n > 0 ||
+        duration_parse(labels_get(*annotations, STR("repeat_every")), &every_ms, NULL) < 0 ||
+        every_ms % MS_PER_DAY != 0 || !starts_in_local_zone(str_from(cli_get(a, "start")), start))
+        return 0;
+    zone = local_zone_name();
+    if (zone != NULL)
+        *annotations = labels_with(cli_arena(), *annotations, STR("repeat_zone"), str_from(zone));
+    else if (local_zone_has_clock_changes())
+        return err_set(err, -EINVAL,
+                       "cannot repeat the window in local time, because the name of this "
+                       "machine's time zone is unknown; set TZ to a name such as Europe/Berlin");
+    return 0;
 }
 
 const char *silences_postable(struct json_object *silence, const char *id)

@@ -14,6 +14,10 @@ void silences_print(const struct am *am, struct json_object *silences);
 void silences_put_matchers(struct json_writer *w, const struct matchers *m);
 /* Prints a warning to stderr for each matcher that is valid but probably unintended. */
 void silences_warn(const struct matchers *m);
+/* If the annotations make a silence repeat in whole days and name no time zone, adds the zone in
+ * which --start was read as `start`. Fails if that zone changes its clocks but has no name. */
+MUST_CHECK int silences_add_repeat_zone(const struct cli_args *a, struct go_time start,
+                                        struct labels *annotations, struct err *err);
 /* Prints to stderr the sites at which the server's silences apply. Prints nothing if the server is
  * not part of a federation. */
 void silences_print_scope(const struct am *am);

@@ -3,6 +3,7 @@
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/base/text/search.h"
+#include "common/cli/lib/local_zone.h"
 #include "common/core/template/template.h"
 #include "global/core/config/config.h"
 
@@ -99,6 +100,7 @@ static void add_starter(struct buf *b, const struct plan *p, const char *name, b
     struct tv_entry v[] = {
         {STR("user"), quoted_value(p, p->user)},
         {STR("schedule"), text_value(schedule_name(p))},
+        {STR("time_zone"), quoted_value(p, local_zone_name())},
         {STR("receiver"), text_value(contact_name(p))},
         {STR("address"), quoted_value(p, p->address)},
         {STR("team_address"), quoted_value(p, team_address(p))},

@@ -1,6 +1,7 @@
 #include "common/cli/lib/time_args.h"
 
 #include "common/base/text/time_text.h"
+#include "common/cli/lib/local_zone.h"
 #include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/zoneinfo.h"
 #include "global/core/config/local_time.h"
@@ -151,17 +152,11 @@ int64_t time_wall_ms(struct go_time t)
     return t.sec * MS_PER_S + t.nsec / 1000000;
 }
 
-/* Returns the zone's UTC offset in seconds at the given time. The local zone is resolved by the C
- * library, because TZ can contain a rule instead of a zone name. */
+/* Returns the zone's UTC offset in seconds at the given time. */
 static int offset_s(struct str zone, int64_t wall_ms, void *arg)
 {
-    time_t at = (time_t)(wall_ms / MS_PER_S);
-    struct tm tm;
-
-    if (!str_eq_c(zone, "Local"))
-        return zoneinfo_offset_s(zone, wall_ms, arg);
-    tzset();
-    return localtime_r(&at, &tm) != NULL ? (int)tm.tm_gmtoff : 0;
+    return str_eq_c(zone, "Local") ? local_zone_offset_s(wall_ms)
+                                   : zoneinfo_offset_s(zone, wall_ms, arg);
 }
 
 static int64_t nearest_time_of_day(const struct time_context *c, struct go_time t, struct str zone,

@@ -8,7 +8,6 @@
 #include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
-#include <time.h>
 #include <unistd.h>
 
 #define API "/api/v1/overrides"
@@ -86,31 +85,30 @@ static void print_absences(struct json_object *groups)
     objects_print_table(groups, columns, ARRAY_SIZE(columns), "no absences are booked");
 }
 
-/* Parses the option if it is set, and adds *t to the query. */
-static int add_time(const struct cli_args *a, const char *flag, struct go_time *t, struct buf *path,
-                    struct err *err)
+/* Returns the day after a date, and any other time unchanged. */
+static const char *end_of_last_day(const char *until)
 {
-    struct time_context c = {.flag = flag, .after_wall_ms = time_wall_ms(*t)};
+    struct go_time day;
+    struct buf b = BUF_EMPTY;
 
-    if (time_option(a, c, t, err) < 0)
-        return err->code;
-    cli_path_add_param(path, flag, cli_rfc3339(*t));
-    return 0;
+    if (until == NULL ||
+        go_time_parse(&day, STR("2006-01-02"), str_trim(str_from(until)), NULL) < 0)
+        return until;
+    go_time_format(&b, STR("2006-01-02"), go_time_from_ms(time_wall_ms(day) + MS_PER_DAY));
+    return buf_take(&b, cli_arena()).p;
 }
 
-/* A date means the start of that day, but people often name their last day off. */
-static void warn_of_last_day(const char *until)
+/* Parses the option's text unless it is NULL, and adds *t to the query. */
+static int add_time(const char *flag, const char *text, struct go_time *t, struct buf *path,
+                    struct err *err)
 {
-    struct tm day = {0};
-    const char *rest = until != NULL ? strptime(until, "%Y-%m-%d", &day) : NULL;
-    char next[16];
+    struct time_context c = {
+        .flag = flag, .now_wall_ms = clock_wall_ms(), .after_wall_ms = time_wall_ms(*t)};
 
-    if (rest == NULL || rest[0] != '\0')
-        return;
-    day.tm_mday++;
-    (void)timegm(&day);
-    (void)strftime(next, sizeof(next), "%Y-%m-%d", &day);
-    cli_warn("the absence ends when %s begins; to include that day, use --until %s", until, next);
+    if (text != NULL && time_arg(&c, str_from(text), t, err) < 0)
+        return err_wrap(err, "--%s", flag);
+    cli_path_add_param(path, flag, cli_rfc3339(*t));
+    return 0;
 }
 
 static int add_period(const struct cli_args *a, struct buf *path, struct err *err)
@@ -122,11 +120,10 @@ static int add_period(const struct cli_args *a, struct buf *path, struct err *er
         return err_set(err, -EINVAL, "specify the end of the absence with either --until or --for");
     if (cli_get(a, "for") != NULL && duration_parse(str_from(cli_get(a, "for")), &ms, err) < 0)
         return err_wrap(err, "--for");
-    if (add_time(a, "from", &t, path, err) < 0)
+    if (add_time("from", cli_get(a, "from"), &t, path, err) < 0)
         return err->code;
     t = go_time_from_ms(time_wall_ms(t) + ms);
-    warn_of_last_day(cli_get(a, "until"));
-    return add_time(a, "until", &t, path, err);
+    return add_time("until", end_of_last_day(cli_get(a, "until")), &t, path, err);
 }
 
 /* Applies one --substitute option to the numbered shifts. */

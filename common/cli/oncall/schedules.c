@@ -559,12 +559,13 @@ static const struct cli_command commands[] = {
         .summary = "Hand over all of a user's shifts during an absence",
         .text = "Lists the shifts of USER (default: you) in all schedules during the period,\n"
                 "suggests a substitute for each, shows any warnings and asks for confirmation.\n"
-                "The absence is saved even if it contains no shift.\n"
+                "The absence is saved even if it contains no shift. If --until is a date\n"
+                "without a time, the absence includes that day.\n"
                 "To leave a shift without a substitute, use --substitute SHIFT= with no user.\n"
                 "Without options for a period, lists the absences that are already "
                 "booked.\n\n" CLI_HELP_TIMES "\n\n"
                 "Examples:\n"
-                "  tocsinctl schedule away --from 2027-01-18 --for 14d\n"
+                "  tocsinctl schedule away --from 2027-01-18 --until 2027-01-31\n"
                 "  tocsinctl schedule away ann --for 3d --substitute storage=bob",
         .sets = {CLI_SET(away_options), CLI_SET(cli_http_options)},
         .run = away_run,

@@ -204,11 +204,11 @@ def test_a_swap_by_dates_gets_the_flags_for_whole_shifts(world):
     assert "whole shifts" not in ctl(world, *swap, *flags).stderr
 
 
-def test_an_absence_until_a_date_says_how_to_include_that_day(world):
-    def warnings(until):
-        return ctl(world, "schedule", "away", "alice", f"--from={day(0)}", f"--until={until}", status=(1,)).stderr
-    assert f"ends when {day(4)} begins; to include that day, use --until {day(5)}" in warnings(day(4))
-    assert "include that day" not in warnings(f"{day(4)} 18:00")
+@pytest.mark.parametrize(("until", "end"), [(day(0), f"{day(1)} 00:00"), (f"{day(4)} 18:00", f"{day(4)} 18:00")], ids=["date", "time"])
+def test_an_absence_until_a_date_includes_that_day(world, until, end):
+    ctl(world, "schedule", "away", "alice", f"--from={day(0)}", f"--until={until}", "--yes", zone="Asia/Tokyo")
+    [override] = [o for o in api(world, "schedules/storage")["overrides"] if not o["cancelled"]]
+    assert datetime.fromisoformat(override["until"]) == datetime.fromisoformat(f"{end}+09:00")
 
 
 def test_a_leaver_is_removed_without_moving_a_shift(world):

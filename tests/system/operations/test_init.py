@@ -49,6 +49,14 @@ def pages(receiver):
     return [row for row in receiver.rows if "tocsin" in row["body"] and row["body"]["status"] == "firing"]
 
 
+@pytest.mark.parametrize(("local", "zone"), [("Australia/Sydney", "Australia/Sydney"), ("Etc/UTC", "UTC"), ("JST-9", "UTC")])
+def test_a_new_setup_uses_the_local_time_zone(tmp_path, monkeypatch, local, zone):
+    monkeypatch.setenv("TZ", local)
+    init(tmp_path / "setup")
+    [config] = map(load, (tmp_path / "setup").glob("*/global.yml"))
+    assert config.get("time_zone", "UTC") == config["schedules"][0]["time_zone"] == zone
+
+
 def test_two_sites_on_one_machine_share_an_incident(tmp_path):
     setup, base = tmp_path / "it's a $(setup)", free_port_base(6)
     receiver = Receiver(base + 5, str(tmp_path / "rows.jsonl"))

@@ -23,11 +23,16 @@ tocsin_nodes: |-
   {{ nodes }}
 # YAML reads an unquoted +49 as a number, which loses the plus sign.
 tocsin_starter_prefixes: "{{ [tocsin_phone_prefixes] | flatten | map('regex_replace', '^[+]?', '+') | list }}"
+# The file of the control machine's time zone. TZ contains a name or a path.
+tocsin_zone_file: >-
+  {{ ['/usr/share/zoneinfo', lookup('ansible.builtin.env', 'TZ', default='/etc/localtime').lstrip(':')] | path_join | realpath }}
+tocsin_zone_name: "{{ tocsin_zone_file | regex_replace('^.*/zoneinfo/(posix/)?(Etc/(?=UTC$))?', '') }}"
 # files/starter.tmpl describes these parameters.
 tocsin_starter_parameters:
   ansible: "true"
   user: "{{ tocsin_starter.user | to_json }}"
   schedule: sre-oncall
+  time_zone: "{{ tocsin_zone_name | to_json if tocsin_zone_file is file and '/zoneinfo/' in tocsin_zone_file else '' }}"
   password_hash: "{{ tocsin_password_hash.stdout | to_json }}"
   receiver: "{{ 'webhook' if tocsin_starter.webhook is defined else 'email' }}"
   address: "{{ tocsin_starter['webhook' if tocsin_starter.webhook is defined else 'email'] | to_json }}"
