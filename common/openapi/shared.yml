@@ -203,6 +203,7 @@ paths:
       responses:
         <<: *rejections
         200: {description: The silence has expired.}
+        400: *v2_error
         404: {description: The silence does not exist.}
         422: *v2_error
   /api/v2/status:

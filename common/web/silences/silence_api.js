@@ -21,6 +21,14 @@ export function warningFor(id) {
 }
 
 /**
+ * Returns true for an edge's copy of a global silence. Only copies have version 8 UUIDs.
+ * @param {Silence} s
+ */
+export function isCopy(s) {
+  return edge && s.id[14] === "8";
+}
+
+/**
  * Adds the details that Alertmanager's API does not report. These are the teams to which a global silence is limited,
  * and the actions that the user may not perform.
  * @param {Silence[]} some
@@ -30,8 +38,10 @@ export async function withDetails(some) {
   /** @type {[import("../lib/node_info.js").NodeInfo, {silences: Pick<Silence, "id" | "teams" | "denied">[]}]} */
   const [{ denied }, details] = await Promise.all([nodeInfo(), edge || !some.length ? { silences: [] } : callApi("api/v1/silences")]);
   const byId = new Map(details.silences.map(s => [s.id, s]));
+  const copyError = denied["silence.change_copy"], forCopies = copyError ? { "silence.save": copyError, "silence.expire": copyError } : {};
   // Recreating an expired silence does not edit it, so only the user's role matters.
-  return some.map(s => ({ ...s, teams: byId.get(s.id)?.teams, denied: { ...(s.status.state === "expired" ? {} : byId.get(s.id)?.denied), ...denied } }));
+  return some.map(s => ({ ...s, teams: byId.get(s.id)?.teams,
+    denied: { ...(s.status.state === "expired" ? {} : isCopy(s) ? forCopies : byId.get(s.id)?.denied), ...denied } }));
 }
 
 /**

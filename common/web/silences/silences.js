@@ -5,7 +5,7 @@ import { displayName } from "../lib/names.js";
 import { nodeInfo } from "../lib/node_info.js";
 import { callApi, count, element } from "../lib/page.js";
 import { matchesSearch } from "../lib/search_text.js";
-import { fetchSilence, save, warningFor, withDetails, withLocal } from "./silence_api.js";
+import { fetchSilence, isCopy, save, warningFor, withDetails, withLocal } from "./silence_api.js";
 import { alertList, matchingAlerts, scope } from "./silence_preview.js";
 import { addressOf } from "../lib/snapshot.js";
 import { loadScope, nodeLink, scopeMenus, sharingNotice } from "../status/sharing.js";
@@ -29,6 +29,11 @@ function isExpired(s) {
 function silenceBadge(s) {
   const known = STATES.get(s.status.state);
   return known ? badge(...known) : badge(s.status.state, "neutral");
+}
+
+/** @param {Silence} s */
+function copyBadge(s) {
+  return isCopy(s) ? [badge("Copy of a global silence", "neutral"), " "] : [];
 }
 
 /** @param {Silence} s */
@@ -75,7 +80,7 @@ function actions(s, act) {
   return [
     button("Extend 1h", () => act(extend), { denied, attributes: { class: "extend" } }),
     edit,
-    button(s.annotations?.repeat_every ? "Expire permanently" : "Expire", () => act(expire), { denied: s.denied?.["silence.expire"], attributes: { class: "expire danger" } }),
+    button(!edge && s.annotations?.repeat_every ? "Expire permanently" : "Expire", () => act(expire), { denied: s.denied?.["silence.expire"], attributes: { class: "expire danger" } }),
   ];
 }
 
@@ -93,7 +98,7 @@ function silenceTable(shown, act) {
   return element("div", { class: "silences" }, table("Silences", [
     { name: "Matchers and comment", kind: "primary", cell: s => [
       s.local ? element("div", {}, badge(`Local to ${s.local.site}`, "neutral", "server"), " ", ...chips(s))
-        : element("a", { class: "name", href: `#/silences/${s.id}` }, ...chips(s)),
+        : element("a", { class: "name", href: `#/silences/${s.id}` }, ...copyBadge(s), ...chips(s)),
       element("div", { class: "text" }, s.comment),
       ...(s.teams && !isExpired(s) ? [element("div", { class: "text soft" }, scope(s.teams))] : []), ...warning(s)] },
     { name: "State", kind: "bare", cell: silenceBadge },
@@ -199,7 +204,7 @@ export async function silence(id, act) {
   document.title = "Silence";
   return [
     heading("Silence", { parent: ["Silences", "#/silences"], actions: actions(s, act),
-      about: [silenceBadge(s), ` · ${timing(s)}`, ...(s.createdBy ? [" · created by ", element("bdi", {}, displayName(s.createdBy))] : [])] }),
+      about: [...copyBadge(s), silenceBadge(s), ` · ${timing(s)}`, ...(s.createdBy ? [" · created by ", element("bdi", {}, displayName(s.createdBy))] : [])] }),
     ...warning(s),
     element("div", { class: "two" }, details(s),
       panel("Matching alerts", [alertList(texts, found)], element("a", { href: `#/alerts?${matchers.filter(texts)}` }, "View alerts"))),

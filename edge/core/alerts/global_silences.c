@@ -224,3 +224,42 @@ void org_silences_start(struct edge *e, struct now now, struct out *out)
 {
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, &(struct start){e, now, out});
 }
+
+/* ---- finding the original of a copy ---- */
+
+struct search {
+    struct str copy, original;
+    struct arena *arena;
+};
+
+static void search_mirror(struct str name, struct str body, int64_t taken_mono_ms UNUSED, void *arg)
+{
+    struct arena *scratch CLEARED_ARENA = NULL;
+    struct search *s = arg;
+    struct matchers *sets = NULL;
+    size_t n = 0;
+
+    if (s->original.n > 0 || !str_starts(name, STR(MIRROR_PREFIX)))
+        return;
+    name = str_sub(name, strlen(MIRROR_PREFIX), name.n);
+    scratch = arena_new(0);
+    if (silence_sets_read(body, "at_edges", scratch, &sets, &n, NULL) < 0)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        char id[37], second_id[37];
+
+        silence_copy_id(name, &sets[i], id);
+        silence_exported_copy_id(str_from(id), second_id);
+        if (str_eq_c(s->copy, id) || str_eq_c(s->copy, second_id))
+            s->original = arena_str(s->arena, name);
+    }
+}
+
+struct str org_silence_of_copy(const struct edge *e, struct str copy, struct arena *a)
+{
+    struct search s = {.copy = copy, .original = STR_EMPTY, .arena = a};
+
+    if (silence_is_copy_id(copy))
+        uplink_each_mirror(edge_uplink(e), INT64_MIN, search_mirror, &s);
+    return s.original;
+}

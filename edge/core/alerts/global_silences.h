@@ -14,3 +14,6 @@ struct out;
 void org_silences_start(struct edge *e, struct now now, struct out *out);
 /* Applies the global silences in the body of an uplink response. Most responses contain none. */
 void org_silences_receive(struct edge *e, struct str answer, struct now now, struct out *out);
+/* Returns the ID of the global silence whose copy has the given ID, or "" if the mirror cache has
+ * no such silence. */
+struct str org_silence_of_copy(const struct edge *e, struct str copy, struct arena *a);

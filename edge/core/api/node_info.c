@@ -2,6 +2,7 @@
 
 #include "common/core/api/response.h"
 #include "edge/core/api/routes.h"
+#include "edge/core/api/silences.h"
 #include "edge/core/cluster/other_sites.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
@@ -17,7 +18,7 @@ static void put_denial(struct json_writer *w, const struct engine_request *r, st
         json_put_str(w, row->action, request_role_error(r, needed, a));
 }
 
-void edge_node_info_request(struct edge *e, const struct engine_request *r, struct now now UNUSED,
+void edge_node_info_request(struct edge *e, const struct engine_request *r, struct now now,
                             struct out *out)
 {
     struct arena *a = out_arena(out);
@@ -38,6 +39,7 @@ void edge_node_info_request(struct edge *e, const struct engine_request *r, stru
     put_denial(w, r, STR("POST"), STR("/api/v2/silences"), a);
     put_denial(w, r, STR("DELETE"), STR("/api/v2/silence/id"), a);
     put_denial(w, r, STR("POST"), STR("/-/reload"), a);
+    json_put_nonempty(w, "silence.change_copy", edge_silence_copy_error(e, STR_EMPTY, now, a));
     json_close_object(w);
     out_reply_json(out, r->id, 200, json_finish(w));
 }

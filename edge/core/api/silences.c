@@ -9,6 +9,7 @@
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/model/matcher_contradictions.h"
 #include "common/core/mute/silence_check.h"
+#include "edge/core/alerts/global_silences.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/store_backlog.h"
@@ -17,6 +18,8 @@
 #include "edge/core/health/probe_silences.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/request_role.h"
+#include "edge/core/standby/standby.h"
+#include "edge/core/uplink/status.h"
 
 /* Estimates the write queue space for one change, which writes the silence and possibly the silence
  * that it replaces. */
@@ -175,6 +178,56 @@ static void get_silences(struct edge *e, const struct engine_request *r, enum ma
     matchers_clear(&filter);
 }
 
+/* ---- copies of global silences ---- */
+
+/* Returns the global node that pages for this site or else any that responds, or "" if the site is
+ * disconnected. */
+static struct str connected_node(const struct edge *e, struct now now, struct arena *a)
+{
+    struct api_status status = {0};
+    struct str node;
+
+    if (!edge_is_federated(e) || standby_is_on(edge_standby(e)))
+        return STR_EMPTY;
+    node = uplink_holder(edge_uplink(e), now);
+    uplink_status(edge_uplink(e), a, &status);
+    for (size_t i = 0; i < status.uplinks_n && node.n == 0; i++) {
+        if (status.uplinks[i].reachable)
+            node = status.uplinks[i].name;
+    }
+    return node;
+}
+
+struct str edge_silence_copy_error(const struct edge *e, struct str original, struct now now,
+                                   struct arena *a)
+{
+    struct str node = connected_node(e, now, a);
+
+    if (node.n == 0)
+        return STR_EMPTY;
+    return arena_fmt(a,
+                     "this is a copy of a global silence, so changing it here would not affect "
+                     "pages; edit or expire the original%s" STR_FMT " on the global node " STR_FMT,
+                     original.n > 0 ? " " : "", STR_ARG(original), STR_ARG(node));
+}
+
+/* Responds with an error and returns false if the silence must be changed on a global node. A copy
+ * without an original stays editable, because nothing else could end it. */
+static bool may_change(struct edge *e, const struct engine_request *r, struct str id,
+                       struct now now, struct out *out)
+{
+    const struct silence *s = silence_set_find(edge_silence_set(e), id);
+    struct str original, error;
+
+    if (s == NULL || silence_state(s, now) == SILENCE_EXPIRED)
+        return true;
+    original = org_silence_of_copy(e, id, out_arena(out));
+    error = original.n > 0 ? edge_silence_copy_error(e, original, now, out_arena(out)) : STR_EMPTY;
+    if (error.n > 0)
+        api_reply_string(out, r, 400, error);
+    return error.n == 0;
+}
+
 /* ---- changes ---- */
 
 static enum log_level log_level_of(const struct edge *e)
@@ -255,6 +308,8 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
         api_reply_error(out, r, &error);
         return;
     }
+    if (!may_change(e, r, s.id, now, out))
+        return;
     if (request_login_is_creator(r))
         s.created_by = r->who.user;
     problem = silence_is_too_complex(&s, SILENCE_REGEX_SIZE_MAX) ? MATCHERS_TOO_COMPLEX
@@ -298,6 +353,8 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
 {
     const struct silence *s;
 
+    if (!may_change(e, r, id, now, out))
+        return;
     if (edge_store_queue_is_full(e, SILENCE_ROW_BYTES(0), now)) {
         edge_reply_busy(
             out, r,

@@ -11,6 +11,11 @@ struct out;
 struct edge_silences *edge_silences_new(uint64_t seed);
 void edge_silences_free(struct edge_silences *silences);
 
+/* Returns the error for changing a copy of a global silence, or "" while the edge allows that.
+ * `original` is the ID of the global silence, or "" for a message about any copy. */
+struct str edge_silence_copy_error(const struct edge *e, struct str original, struct now now,
+                                   struct arena *a);
+
 /* Serves the silence endpoints. `path` is the part after /api/v2. Returns false if it is not one of
  * these endpoints. */
 bool edge_silences_request(struct edge *e, const struct engine_request *r, struct str path,

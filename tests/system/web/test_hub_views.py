@@ -92,6 +92,24 @@ def test_the_menus_offer_a_site_without_edges(c, screen, view):
     assert values(screen, "option", "value").count("lon1") == 1
 
 
+def test_an_edge_marks_and_locks_its_copy_of_a_global_silence(c, screen):
+    original = c.ask("g1", "/api/v2/silences", silence(alertname="Recabling") | {"comment": "new cables"})[1]["silenceID"]
+    url = c.url("fra1/e1")
+    [copy] = wait_for("the copy", PATIENCE_S,
+                      lambda: [s["id"] for s in request(url + "/api/v2/silences")[1] if s["comment"] == "new cables"])
+    assert show(c, screen, "silences", "new cables", "fra1/e1").count("Copy of a global silence") == 1
+    assert values(screen, ".silences .expire", "ariaDisabled").count("true") == 1
+    assert values(screen, f"[data-key='{copy}'] [aria-disabled]") == ["Extend 1h", "Edit", "Expire"]
+    check(screen, "edge-copy")
+    assert "Copy of a global silence" in show(c, screen, f"silences/{copy}", "Matching alerts", "fra1/e1")
+    screen.click("button.expire")
+    screen.until("edit or expire the original on the global node g1")
+    rejected = c.tocsinctl("silence", "expire", copy, f"--alertmanager.url={url}", check=False)
+    assert rejected.returncode == 1 and f"{original} on the global node g1" in rejected.stderr
+    assert "Copy of" not in show(c, screen, "silences", "new cables")
+    c.tocsinctl("maintenance", "end", original)
+
+
 @pytest.mark.skipif(os.environ.get("TOCSIN_LONG") != "1", reason="an edge needs 20 seconds to share that many alerts")
 def test_the_omitted_alerts_of_a_hub_count_for_no_site(c):
     c.fire(*(c.alert("Noise", "ams1", "info", instance=str(n)) for n in range(2100)))

@@ -211,6 +211,98 @@ static void edge_polls_again_after_a_partition(void **state)
     teardown(&w);
 }
 
+#define DOWN "[[\"=\",\"alertname\",\"Down\"]]"
+#define FED_WITH_STANDBY FED "standby: {steps: [{notify: [{receiver: team}], delay: 10m}]}\n"
+
+static void read_active_id(struct world *w, char ret[37])
+{
+    const char *found = strstr(list_silences(w, "active"), "\"id\":\"");
+
+    assert_non_null(found);
+    (void)snprintf(ret, 37, "%.36s", found + 6);
+}
+
+/* Sends a request that changes a silence, and waits until the change is stored. */
+static const struct driver_reply *change(struct world *w, const char *method, const char *path,
+                                         const char *body)
+{
+    uint64_t request = driver_request(&w->d, method, path, "", body);
+
+    driver_settle(&w->d);
+    return driver_reply(&w->d, request);
+}
+
+static const struct driver_reply *expire(struct world *w, const char *id)
+{
+    char path[64];
+
+    (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", id);
+    return change(w, "DELETE", path, "");
+}
+
+/* Makes the silence end two hours after the edge's clock starts. */
+static const struct driver_reply *extend(struct world *w, const char *id)
+{
+    char body[320];
+
+    (void)snprintf(body, sizeof(body),
+                   "{\"id\":\"%s\",\"matchers\":[{\"name\":\"alertname\",\"value\":\"Down\","
+                   "\"isRegex\":false}],\"startsAt\":\"2026-01-01T00:00:00Z\","
+                   "\"endsAt\":\"2026-01-01T02:00:00Z\",\"createdBy\":\"bob\",\"comment\":\"x\"}",
+                   id);
+    return change(w, "POST", "/api/v2/silences", body);
+}
+
+static bool are_copies_locked(struct world *w)
+{
+    return strstr(edge_call_api(&w->d, "GET", "/api/tocsin/v1/node", "", "")->body.p,
+                  "silence.change_copy") != NULL;
+}
+
+static void a_copy_can_be_changed_only_while_the_site_is_disconnected(void **state UNUSED)
+{
+    static const char *const federations[] = {FED, FED_WITH_STANDBY};
+
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(federations); i++) {
+        typeof(expire) *request = i % 2 == 0 ? expire : extend;
+        const struct driver_reply *reply;
+        struct world w;
+        char id[37];
+
+        setup(&w, federations[i / 2]);
+        run(&w, 100);
+        send_global_silence(&w, BODY(DOWN, "", "5", IN_AN_HOUR));
+        read_active_id(&w, id);
+        reply = request(&w, id);
+        assert_int_equal(reply->status, 400);
+        assert_non_null(strstr(reply->body.p, ID " on the global node g1"));
+        assert_non_null(strstr(list_silences(&w, "active"), "\"createdBy\":\"alice\""));
+        assert_true(are_copies_locked(&w));
+
+        w.g[0].mode = FAKE_UNREACHABLE;
+        run(&w, 2 * MS_PER_MIN);
+        assert_false(are_copies_locked(&w));
+        assert_int_equal(request(&w, id)->status, 200);
+        assert_null(strstr(list_silences(&w, "active"), "\"createdBy\":\"alice\""));
+        teardown(&w);
+    }
+}
+
+static void a_copy_without_an_original_can_be_expired(void **state UNUSED)
+{
+    struct world w;
+    char id[37];
+
+    setup(&w, FED);
+    run(&w, 100);
+    send_global_silence(&w, BODY(DOWN, "", "5", LATER));
+    read_active_id(&w, id);
+    send_global_silence(&w, BODY("", "", "6", LATER));
+    assert_int_equal(expire(&w, id)->status, 200);
+    assert_string_equal(list_silences(&w, "active"), "[]\n");
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -220,6 +312,8 @@ int main(void)
         cmocka_unit_test(firing_alert_is_notified_soon_after_the_silence_expires),
         cmocka_unit_test(edge_polls_again_after_a_partition),
         cmocka_unit_test(invalid_global_silence_mutes_nothing),
+        cmocka_unit_test(a_copy_can_be_changed_only_while_the_site_is_disconnected),
+        cmocka_unit_test(a_copy_without_an_original_can_be_expired),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
