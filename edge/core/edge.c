@@ -12,6 +12,7 @@
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/doubt.h"
 #include "edge/core/alerts/forward.h"
+#include "edge/core/alerts/global_silences.h"
 #include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/lingering_sources.h"
 #include "edge/core/alerts/mute.h"
@@ -58,6 +59,7 @@
 #include "edge/core/standby/roster/stored_roster.h"
 #include "edge/core/standby/spool_rejected_alerts.h"
 #include "edge/core/standby/standby.h"
+#include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink.h"
 
 #include <stdlib.h>
@@ -400,6 +402,16 @@ static void sweep(struct edge *e, struct now now, struct out *out)
     }
 }
 
+/* M10: a disconnected site continues the recurring global silences itself. This needs no wake-up
+ * time, because the end of a copy and each attempt to reconnect cause a step. */
+static void repeat_silences(struct edge *e, struct now now, struct out *out)
+{
+    if (edge_is_federated(e) && now.mono_ms >= e->repeat_silences_mono_ms &&
+        (standby_is_on(e->standby) ||
+         (!uplink_is_reachable(e->uplink) && uplink_holder(e->uplink, now).n == 0)))
+        e->repeat_silences_mono_ms = org_silences_repeat(e, now, out);
+}
+
 /* Returns the time (monotonic) from which notifications may be sent, or TIME_NEVER while the
  * cluster has not settled. Until then, each edge would assume that it is alone and they would all
  * notify. The cluster triggers a step when it has settled. */
@@ -630,8 +642,10 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
     case ENGINE_TICK:
         break;
     }
-    if (e->started)
+    if (e->started) {
+        repeat_silences(e, in.now, out);
         notify_due(e, in.now, out);
+    }
     e->wake_mono_ms = end_step(e, in.now, out);
     return e->wake_mono_ms;
 }

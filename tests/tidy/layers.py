@@ -23,8 +23,8 @@ RUNTIME = f"{SHARED} common/io"
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
     "common/core": ("common/base", ("metrics model escalation escalation/facts escalation/decide schema mute gossip/wire gossip engine "
-                    "page_text template/text template/defaults template integrations integrations/services receivers roster sharing "
-                    "route config alerts group notify monitoring api api/overview sms access web")),
+                    "page_text template/text template/defaults template calendar integrations integrations/services receivers roster "
+                    "sharing route config alerts group notify monitoring api api/overview sms access web")),
     "edge/core": (SHARED, ("config node spool uplink alerts cluster standby/roster standby standby/drill standby/relay standby/api "
                            "health senders/protocols senders sharing api .")),
     "global/core": (SHARED, ("config/settings config config/delegation config/edit_overlay "

@@ -1,6 +1,7 @@
 #include "edge/core/alerts/global_silences.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/calendar/recurring.h"
 #include "common/core/mute/global_silence_copy.h"
 #include "common/core/mute/silence_row.h"
 #include "edge/core/alerts/hooks.h"
@@ -10,6 +11,8 @@
 
 #define COMPONENT "silence"
 #define MIRROR_PREFIX "silence/"
+/* M10: how often a disconnected edge looks for recurring silences that it has not seen yet. */
+#define REPEAT_SCAN_MS MS_PER_MIN
 
 /* Merges `s` into the local silences and gossips it, unless a newer version with the same ID
  * exists. */
@@ -38,15 +41,21 @@ static void merge_local(struct edge *e, const struct silence *s, struct now now,
     }
 }
 
-/* ---- the origin of a hub's copy ---- */
+/* ---- the origin of a copy ---- */
 
 /* A hub translates the same version of a global silence again when its sites change, so the time of
- * its copy cannot be that version. This annotation has the version and the hash of the sites. */
+ * its copy cannot be that version. The same applies to a recurring copy that a user has changed.
+ * This annotation has the version and the hash of the sites. */
 #define ORIGIN_ANNOTATION "translated_from"
 
 static struct str origin_of(const struct silence *copy)
 {
     return copy != NULL ? labels_get(copy->annotations, STR(ORIGIN_ANNOTATION)) : STR_EMPTY;
+}
+
+static struct str format_origin(const struct edge *e, int64_t version, struct arena *a)
+{
+    return arena_fmt(a, "%ld/%016lx", version, edge_config(e)->federation->reports_for.hash);
 }
 
 static int64_t version_of(const struct silence *copy)
@@ -71,7 +80,7 @@ static void merge_version(struct edge *e, const struct silence *whole, struct si
     copy->expires_wall_ms = WALL_ABSENT;
     if (hub->sites_n > 0 || origin_of(old).n > 0) {
         struct arena *a = out_arena(out);
-        struct str origin = arena_fmt(a, "%ld/%016lx", whole->updated_wall_us, hub->hash);
+        struct str origin = format_origin(e, whole->updated_wall_us, a);
         int64_t latest_us = max_i64(whole->updated_wall_us, old != NULL ? old->updated_wall_us : 0);
 
         if (old != NULL &&
@@ -83,23 +92,46 @@ static void merge_version(struct edge *e, const struct silence *whole, struct si
     merge_local(e, copy, now, out);
 }
 
+struct labels org_silence_keep_origin(struct edge *e, struct str id, struct labels annotations,
+                                      struct now now, struct arena *a)
+{
+    const struct silence *old = silence_set_find(edge_silence_set(e), id);
+    struct str origin = arena_str(a, origin_of(old));
+
+    if (old == NULL || !silence_is_copy_id(id) || !edge_is_federated(e) ||
+        silence_state(old, now) == SILENCE_EXPIRED)
+        return annotations;
+    if (origin.n == 0 && silence_repeats(old)) {
+        struct silence marked = *old;
+
+        origin = format_origin(e, marked.updated_wall_us++, a);
+        marked.annotations = labels_with(a, old->annotations, STR(ORIGIN_ANNOTATION), origin);
+        (void)silence_set_merge(edge_silence_set(e), &marked, now, NULL);
+    }
+    return labels_with(a, annotations, STR(ORIGIN_ANNOTATION), origin);
+}
+
 /* ---- copies ---- */
+
+enum version_source { FROM_GLOBAL, FROM_RECURRENCE };
 
 /* Expires the local silence `id`, because the global silence `whole` has expired or does not
  * include it anymore. This modifies the local copy, because `whole` may have expired too long ago
- * to be merged. */
+ * to be merged. A copy that has already ended gets the new version too, so that an outdated mirror
+ * cannot make it repeat. */
 static void expire_local(struct edge *e, const struct silence *whole, struct str id, struct now now,
                          struct out *out)
 {
     const struct silence *old = silence_set_find(edge_silence_set(e), id);
     struct silence s;
 
-    if (old == NULL || silence_state(old, now) == SILENCE_EXPIRED)
+    if (old == NULL ||
+        (silence_state(old, now) == SILENCE_EXPIRED && version_of(old) >= whole->updated_wall_us))
         return;
     s = *old;
     s.id = id; /* old->id is freed when the old version is replaced */
     s.starts_wall_ms = min_i64(s.starts_wall_ms, now.wall_ms);
-    s.ends_wall_ms = now.wall_ms;
+    s.ends_wall_ms = min_i64(s.ends_wall_ms, now.wall_ms);
     merge_version(e, whole, &s, now, out);
 }
 
@@ -115,24 +147,30 @@ static void expire_copies(struct edge *e, const struct silence *whole, struct st
 
 /* An empty set withdraws only a hub's copy, because another one may come from another site. */
 static void merge_copy(struct edge *e, const struct silence *whole, struct str id,
-                       struct matchers *set, struct now now, struct out *out)
+                       struct matchers *set, enum version_source source, struct now now,
+                       struct out *out)
 {
+    const struct silence *old = silence_set_find(edge_silence_set(e), id);
     struct silence s = *whole;
 
+    /* Without a copy, the edge cannot know whether the mirror is outdated. */
+    if (source == FROM_RECURRENCE && (old == NULL || silence_state(old, now) != SILENCE_EXPIRED))
+        return;
     s.id = id;
     s.sets = set;
     s.sets_n = 1;
     s.annotations = labels_with(out_arena(out), s.annotations, STR(ORIGIN_ANNOTATION), STR_EMPTY);
     if (set->n > 0)
         merge_version(e, whole, &s, now, out);
-    else if (origin_of(silence_set_find(edge_silence_set(e), id)).n > 0)
+    else if (origin_of(old).n > 0)
         expire_local(e, whole, id, now, out);
 }
 
 /* Creates, updates or expires the local silences for one matcher set of the global silence `whole`.
  */
 static void apply_matcher_set(struct edge *e, const struct silence *whole,
-                              const struct matchers *set, struct now now, struct out *out)
+                              const struct matchers *set, enum version_source source,
+                              struct now now, struct out *out)
 {
     const struct federation_config *f = edge_config(e)->federation;
     struct silence_copy_sets sets;
@@ -146,35 +184,33 @@ static void apply_matcher_set(struct edge *e, const struct silence *whole,
     }
     if (silence_copy_translate(set, f->site, &f->reports_for, out_arena(out), &sets, &err) == 0) {
         silence_exported_copy_id(str_from(id), second_id);
-        merge_copy(e, whole, str_from(id), &sets.first, now, out);
-        merge_copy(e, whole, str_from(second_id), &sets.second, now, out);
+        merge_copy(e, whole, str_from(id), &sets.first, source, now, out);
+        merge_copy(e, whole, str_from(second_id), &sets.second, source, now, out);
     }
     matchers_clear(&sets.first);
     matchers_clear(&sets.second);
 }
 
-static int apply_silence(struct edge *e, struct str body, struct now now, struct out *out,
+/* Applies a version of the global silence with the matcher sets in its mirror's body. */
+static int apply_version(struct edge *e, const struct silence *whole, struct str body,
+                         enum version_source source, struct now now, struct out *out,
                          struct err *err)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
-    struct arena *a = out_arena(out);
     const struct json_view *o = NULL, *gone = NULL;
     struct matchers *sets = NULL;
-    struct silence whole;
     size_t n = 0;
-    int rc = silence_row_parse(body, a, &whole, err);
+    int rc = json_view_parse_object(body, scratch, &o, err);
 
     if (rc == 0)
-        rc = json_view_parse_object(body, scratch, &o, err);
-    if (rc == 0)
-        rc = silence_sets_read(body, "at_edges", a, &sets, &n, err);
+        rc = silence_sets_read(body, "at_edges", out_arena(out), &sets, &n, err);
     if (rc == 0)
         rc = JSON_GET(o, err, INTO_ARRAY("gone", &gone));
     for (size_t i = 0; rc == 0 && i < n; i++)
-        apply_matcher_set(e, &whole, &sets[i], now, out);
+        apply_matcher_set(e, whole, &sets[i], source, now, out);
     JSON_VIEW_EACH (rc == 0 ? gone : NULL, it) {
         if (json_view_is(it, JSON_STRING))
-            expire_copies(e, &whole, it->text, now, out);
+            expire_copies(e, whole, it->text, now, out);
     }
     return rc;
 }
@@ -182,9 +218,12 @@ static int apply_silence(struct edge *e, struct str body, struct now now, struct
 static void apply_or_log(struct edge *e, struct str name, struct str body, struct now now,
                          struct out *out)
 {
+    struct silence whole;
     struct err err;
 
-    if (str_starts(name, STR(MIRROR_PREFIX)) && apply_silence(e, body, now, out, &err) < 0)
+    if (str_starts(name, STR(MIRROR_PREFIX)) &&
+        (silence_row_parse(body, out_arena(out), &whole, &err) < 0 ||
+         apply_version(e, &whole, body, FROM_GLOBAL, now, out, &err) < 0))
         OUT_LOG(out, LOG_WARN, COMPONENT, "cannot parse a silence from a global node; ignoring it",
                 KV("id", str_sub(name, strlen(MIRROR_PREFIX), name.n)), KV("err", err.text));
 }
@@ -223,6 +262,42 @@ static void on_mirror(struct str name, struct str body, int64_t taken_mono_ms, v
 void org_silences_start(struct edge *e, struct now now, struct out *out)
 {
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, &(struct start){e, now, out});
+}
+
+/* ---- repeating without a global node ---- */
+
+struct repeat_scan {
+    struct edge *e;
+    struct now now;
+    struct out *out;
+    int64_t wait_ms;
+};
+
+/* An edge that lacks the time zone does not repeat the silence, because it could mute the wrong
+ * hour. */
+static void repeat_mirror(struct str name, struct str body, int64_t taken_mono_ms UNUSED, void *arg)
+{
+    struct repeat_scan *s = arg;
+    const struct template_zones *zones = &edge_options(s->e)->template_zones;
+    struct silence whole;
+
+    if (!str_starts(name, STR(MIRROR_PREFIX)) || !str_contains(body, STR(REPEAT_EVERY)) ||
+        silence_row_parse(body, out_arena(s->out), &whole, NULL) < 0 || !silence_repeats(&whole) ||
+        silence_repeat_check(&whole, zones, NULL) < 0)
+        return;
+    if (silence_state(&whole, s->now) == SILENCE_EXPIRED) {
+        whole = silence_repeat_next(&whole, zones, s->now, out_arena(s->out));
+        (void)apply_version(s->e, &whole, body, FROM_RECURRENCE, s->now, s->out, NULL);
+    }
+    s->wait_ms = min_i64(s->wait_ms, whole.ends_wall_ms - s->now.wall_ms);
+}
+
+int64_t org_silences_repeat(struct edge *e, struct now now, struct out *out)
+{
+    struct repeat_scan s = {e, now, out, REPEAT_SCAN_MS};
+
+    uplink_each_mirror(edge_uplink(e), INT64_MIN, repeat_mirror, &s);
+    return now.mono_ms + s.wait_ms;
 }
 
 /* ---- finding the original of a copy ---- */

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
+#include "common/core/model/labels.h"
 
 struct edge;
 struct out;
@@ -17,3 +18,11 @@ void org_silences_receive(struct edge *e, struct str answer, struct now now, str
 /* Returns the ID of the global silence whose copy has the given ID, or "" if the mirror cache has
  * no such silence. */
 struct str org_silence_of_copy(const struct edge *e, struct str copy, struct arena *a);
+/* Moves the copies of recurring silences to the occurrence that a global node would have sent.
+ * Returns the monotonic time at which to call it again. */
+int64_t org_silences_repeat(struct edge *e, struct now now, struct out *out);
+/* Call this before a user changes a silence. If it is a recurring copy, this records the global
+ * version in it, so that the next occurrence replaces the change. Returns `annotations` with the
+ * same record, for an edited version. */
+struct labels org_silence_keep_origin(struct edge *e, struct str id, struct labels annotations,
+                                      struct now now, struct arena *a);

@@ -326,6 +326,7 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
             "retry later\"");
         return;
     }
+    s.annotations = org_silence_keep_origin(e, s.id, s.annotations, now, a);
     rc = silence_set_put(edge_silence_set(e), &s, now, &edge_modules(e)->silences->rand, &change,
                          &err);
     if (rc < 0) {
@@ -361,6 +362,7 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
             "\"cannot expire the silence because the database write queue is full; retry later\"");
         return;
     }
+    (void)org_silence_keep_origin(e, id, (struct labels){0}, now, out_arena(out));
     if (silence_set_expire(edge_silence_set(e), id, now, &s) < 0) {
         api_reply_empty(out, r, 404);
         return;

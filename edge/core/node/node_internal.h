@@ -22,6 +22,7 @@ struct edge {
     struct engine_health health;
     int64_t wake_mono_ms; /* the wake-up time that the previous step requested */
     int64_t sweep_nflog_mono_ms, sweep_alerts_mono_ms; /* when the next sweeps are due */
+    int64_t repeat_silences_mono_ms; /* when to continue the recurring silences, if disconnected */
     struct edge_counts count;
 
     /* Shared objects. */

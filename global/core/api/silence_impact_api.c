@@ -4,6 +4,7 @@
 
 #include "common/core/api/response.h"
 #include "common/core/api/silence_json.h"
+#include "common/core/calendar/recurring.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/api/access/sessions.h"
 #include "global/core/api/silence_warnings.h"
@@ -15,7 +16,6 @@
 #include "global/core/incidents/record/incident.h"
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/incidents/record/system_alert.h"
-#include "global/core/incidents/silences/recurring.h"
 #include "global/core/incidents/silences/silence_teams.h"
 #include "global/core/incidents/silences/silences.h"
 #include "global/core/incidents/silences/team_scope_matchers.h"

@@ -5,6 +5,7 @@
 #include "global/core/api/access/sessions.h"
 
 #include "common/core/api/silence_json.h"
+#include "common/core/calendar/recurring.h"
 #include "common/core/model/matcher_contradictions.h"
 #include "common/core/model/tombstone.h"
 #include "common/core/mute/silence_check.h"
@@ -19,7 +20,6 @@
 #include "global/core/incidents/record/holder.h"
 #include "global/core/incidents/record/incident_table.h"
 #include "global/core/incidents/record/system_alert.h"
-#include "global/core/incidents/silences/recurring.h"
 #include "global/core/incidents/silences/silence_teams.h"
 #include "global/core/incidents/silences/silences.h"
 #include "global/core/incidents/silences/team_scope_matchers.h"

@@ -71,6 +71,9 @@ def test_each_repetition_of_a_window_mutes_the_same_site(f):
     assert_mutes(f, "Second", ["ams1"])
     enter_standby(f)
     assert_mutes(f, "Disconnected", ["ams1"], "standby")
+    f.clock.skip_to(start + 2 * HOUR - MINUTE)
+    f.wait(MINUTE)
+    assert_mutes(f, "StillDisconnected", ["ams1"], "standby")
 
 
 def test_a_grant_for_the_hub_does_not_cover_its_other_sites(f):

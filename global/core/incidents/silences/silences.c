@@ -3,6 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/calendar/recurring.h"
 #include "common/core/model/tombstone.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/cluster/node/events.h"
@@ -17,7 +18,6 @@
 #include "global/core/config/config.h"
 #include "global/core/config/manual_labels.h"
 #include "global/core/incidents/silences/edge_matcher_sets.h"
-#include "global/core/incidents/silences/recurring.h"
 #include "global/core/incidents/silences/silence_teams.h"
 #include "global/core/oncall/user_notices.h"
 
@@ -57,6 +57,7 @@ struct global_silences {
      * remind(). */
     int64_t reminded_wall_ms;
     int64_t remind_wall_ms; /* When the next silence enters its last day. */
+    bool has_ended_occurrence; /* A recurring silence was merged after its occurrence had ended. */
     uint64_t rejected;
 };
 
@@ -193,6 +194,13 @@ static void keep_tombstone(struct global *g, struct str id, struct out *out)
         publish(g, s, out);
 }
 
+/* M10: a node that was away for longer than the retention period gets a recurring silence from its
+ * peers, which may have canceled it. A node without peers has to continue the series itself. */
+static bool outlasts_retention(const struct global *g, const struct silence *s)
+{
+    return silence_repeats(s) && node_config(g)->nodes_n <= 1;
+}
+
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct global_silences *t = state_of(g);
@@ -205,8 +213,12 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         return MERGE_IGNORED;
     }
     mirror_note_end(u, silence_state(&s, node_now(g)) == SILENCE_EXPIRED ? s.ends_wall_ms : 0);
+    if (u->replayed && u->own && outlasts_retention(g, &s))
+        s.expires_wall_ms = max_i64(s.expires_wall_ms, node_now(g).wall_ms + 1);
     switch (silence_set_merge(t->set, &s, node_now(g), &err)) {
     case SILENCE_MERGED:
+        t->has_ended_occurrence |=
+            silence_repeats(&s) && silence_state(&s, node_now(g)) == SILENCE_EXPIRED;
         edge_matchers_read(&t->edges, s.id, u->body);
         if (!u->replayed && has_paging_duty(g)) /* The origin may not reach every edge. */
             publish(g, silence_set_find_stored(t->set, u->id), out);
@@ -378,17 +390,14 @@ static bool needs_reminder(const struct silence *s)
            s->updated_wall_us < s->ends_wall_ms * 1000;
 }
 
-/* Handles the silences that have just expired. A recurring silence is replaced by its next
- * occurrence. For any other silence, this node's mirror is updated to show that it has expired. */
+/* Reports the silences that have just expired, and updates this node's mirrors of them. */
 static void handle_expired(struct global *g, struct out *out)
 {
     const struct silence_ids *changed = &state_of(g)->changed;
 
-    for (size_t i = 0, n = changed->n; i < n; i++) {
-        /* `n` is fixed in advance, because the loop appends to the list. */
+    for (size_t i = 0; i < changed->n; i++) {
         struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
         const struct silence *s = silence_set_find(state_of(g)->set, id);
-        struct silence next;
         size_t firing;
 
         if (s == NULL || silence_state(s, node_now(g)) != SILENCE_EXPIRED)
@@ -396,14 +405,31 @@ static void handle_expired(struct global *g, struct out *out)
         firing = log_end(g, s, "silence ended", out);
         if (needs_reminder(s))
             user_notice_remind_silence(g, s, firing, out);
-        if (silence_repeats(s)) {
-            next = silence_repeat_next(s, &node_context(g)->zones, node_now(g), out_arena(out));
-            (void)replace(g, &next, out);
-            /* The teams may have changed while the silence was expired. */
-            queue_compile(state_of(g), id);
-        } else if (mirror_find_own(g, &silence_mirror_kind, id) != NULL) {
+        if (mirror_find_own(g, &silence_mirror_kind, id) != NULL)
             publish(g, s, out);
-        }
+    }
+}
+
+/* Replaces each recurring silence that has ended with its next occurrence. This checks all expired
+ * silences, because a node that was paused or stopped may never have seen one become active. */
+static void repeat_ended(struct global *g, struct out *out)
+{
+    static const struct silence_query expired = {.states = BIT(SILENCE_EXPIRED)};
+    const struct silence *const *v;
+    size_t n = silence_set_query(state_of(g)->set, &expired, node_now(g), out_arena(out), &v);
+
+    state_of(g)->has_ended_occurrence = false;
+    for (size_t i = 0; i < n; i++) {
+        struct silence next;
+
+        if (!silence_repeats(v[i]) ||
+            (v[i]->expires_wall_ms <= node_now(g).wall_ms && !outlasts_retention(g, v[i])))
+            continue;
+        (void)log_end(g, v[i], "silence ended", out);
+        /* The teams may have changed while the silence was expired. */
+        queue_compile(state_of(g), v[i]->id);
+        next = silence_repeat_next(v[i], &node_context(g)->zones, node_now(g), out_arena(out));
+        (void)replace(g, &next, out); /* This frees only v[i]. */
     }
 }
 
@@ -441,20 +467,6 @@ static void remind(struct global *g, struct out *out)
 
 /* ---- startup and state changes ---- */
 
-/* Marks the recurring silences that expired while this node was down as changed, so that their next
- * occurrence is created. */
-static void queue_missed_recurrences(struct global *g, struct out *out)
-{
-    static const struct silence_query expired = {.states = BIT(SILENCE_EXPIRED)};
-    const struct silence *const *v;
-    size_t n = silence_set_query(state_of(g)->set, &expired, node_now(g), out_arena(out), &v);
-
-    for (size_t i = 0; i < n; i++) {
-        if (silence_repeats(v[i]))
-            add_id(&state_of(g)->changed, v[i]->id);
-    }
-}
-
 static void complete_restored_silences(struct global *g, struct out *out)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
@@ -484,7 +496,6 @@ static void start(struct global *g, struct out *out)
         (void)global_silences_apply(g, a);
     t->config = node_config(g);
     t->reminded_wall_ms = node_now(g).wall_ms - MS_PER_DAY;
-    queue_missed_recurrences(g, out);
 }
 
 static void *new_state(void)
@@ -628,6 +639,8 @@ static int64_t step(struct global *g, struct out *out)
     struct global_silences *t = state_of(g);
     int64_t next;
 
+    if (t->has_ended_occurrence || silence_set_next_wall_ms(t->set) <= node_now(g).wall_ms)
+        repeat_ended(g, out);
     tick_silences(g, out);
     queue_all_if_teams_changed(g, out);
     if (t->changed.n > 0 || t->config != node_config(g)) {

@@ -2,12 +2,12 @@
 
 #include "common/base/vec.h"
 #include "common/core/api/response.h"
+#include "common/core/calendar/recurring.h"
 #include "common/core/model/site_label.h"
 #include "global/core/cluster/node/events.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/sites/stream_site_tables.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/incidents/silences/recurring.h"
 #include "global/core/incidents/silences/silence_teams.h"
 #include "global/core/incidents/silences/silences.h"
 #include "global/core/views/simulation/simulation.h"

@@ -11,8 +11,8 @@
 #define LATER "2000000000000"
 #define IN_AN_HOUR "1767229200000" /* one hour after the edge's clock starts */
 
-/* Makes g1 send `body` as the next version of the global silence, and lets the edge process it. */
-static void send_global_silence(struct world *w, const char *body)
+/* Makes g1 send `body` as the next version of the origin's mirror, and lets the edge process it. */
+static void send_mirror(struct world *w, const char *origin, const char *body)
 {
     struct fake_global *g = &w->g[0];
     struct json_writer j;
@@ -24,7 +24,7 @@ static void send_global_silence(struct world *w, const char *body)
     json_open_array(&j);
     json_open_object(&j);
     json_put_str(&j, "incident", STR("silence/" ID));
-    json_put_str(&j, "origin", STR("g1"));
+    json_put_str(&j, "origin", str_from(origin));
     json_put_u64(&j, "epoch", 1);
     json_put_u64(&j, "ver", ++g->mirrors_upto);
     json_put_str(&j, "body", str_from(body));
@@ -36,6 +36,11 @@ static void send_global_silence(struct world *w, const char *body)
     g->mirrors = xstrndup(b.p, b.n);
     buf_clear(&b);
     run(w, 30 * MS_PER_S);
+}
+
+static void send_global_silence(struct world *w, const char *body)
+{
+    send_mirror(w, "g1", body);
 }
 
 static const char *list_silences(struct world *w, const char *state)
@@ -303,6 +308,88 @@ static void a_copy_without_an_original_can_be_expired(void **state UNUSED)
     teardown(&w);
 }
 
+/* The first 10 minutes of each hour. */
+#define HOURLY(updated, annotations) \
+    "{\"v\":1,\"id\":\"" ID "\",\"sets\":[" DOWN "],\"starts_ms\":1767225600000," \
+    "\"ends_ms\":1767226200000,\"updated_us\":" updated ",\"annotations\":{" annotations "}," \
+    "\"created_by\":\"alice\",\"comment\":\"disks\",\"whole\":true,\"at_edges\":[" DOWN "]}"
+#define EVERY_HOUR "\"repeat_every\":\"1h\""
+#define START_WALL_MS INT64_C(1767225600000)
+
+static bool is_muted_at(struct world *w, int minute)
+{
+    run(w, START_WALL_MS + minute * MS_PER_MIN - w->d.now.wall_ms);
+    return strcmp(list_silences(w, "active"), "[]\n") != 0;
+}
+
+static void disconnect_during(struct world *w, const char *body)
+{
+    setup(w, FED_WITH_STANDBY);
+    run(w, 100);
+    send_global_silence(w, body);
+    w->g[0].mode = FAKE_UNREACHABLE;
+    assert_true(is_muted_at(w, 5));
+}
+
+static void a_disconnected_edge_repeats_a_recurring_silence(void **state UNUSED)
+{
+    struct world w;
+
+    disconnect_during(&w, HOURLY("5", EVERY_HOUR));
+    assert_false(is_muted_at(&w, 59));
+    assert_true(is_muted_at(&w, 61));
+    assert_int_equal(post(&w, 0, 1, true), 200);
+    assert_true(is_muted_at(&w, 69));
+    assert_non_null(
+        strstr(edge_call_api(&w.d, "GET", "/api/v2/alerts", "", "")->body.p, "\"suppressed\""));
+    assert_false(is_muted_at(&w, 71));
+    edge_restart(&w.d, AM, w.fed);
+    assert_true(is_muted_at(&w, 121));
+    teardown(&w);
+}
+
+static void an_edge_does_not_repeat_in_an_unknown_time_zone(void **state UNUSED)
+{
+    struct world w;
+
+    disconnect_during(&w, HOURLY("5", EVERY_HOUR ",\"repeat_zone\":\"Mars/Base\""));
+    assert_false(is_muted_at(&w, 61));
+    teardown(&w);
+}
+
+static void a_change_on_standby_applies_to_one_repetition(void **state UNUSED)
+{
+    for (int is_extended = 0; is_extended < 2; is_extended++) {
+        struct world w;
+        char id[37];
+
+        disconnect_during(&w, HOURLY("5", EVERY_HOUR));
+        read_active_id(&w, id);
+        assert_int_equal((is_extended ? extend : expire)(&w, id)->status, 200);
+        assert_int_equal(is_muted_at(&w, 8), is_extended);
+        assert_int_equal(is_muted_at(&w, 30), is_extended);
+        assert_true(is_muted_at(&w, 122));
+        assert_false(is_muted_at(&w, 131));
+        teardown(&w);
+    }
+}
+
+/* The mirror of a node that has been removed never shows the cancellation. */
+static void an_outdated_mirror_does_not_revive_a_canceled_series(void **state UNUSED)
+{
+    struct world w;
+
+    setup(&w, FED_WITH_STANDBY);
+    run(&w, 100);
+    send_mirror(&w, "g2", HOURLY("5", EVERY_HOUR));
+    assert_true(is_muted_at(&w, 5));
+    assert_false(is_muted_at(&w, 11));
+    send_global_silence(&w, HOURLY("1767226260000000", ""));
+    w.g[0].mode = FAKE_UNREACHABLE;
+    assert_false(is_muted_at(&w, 61));
+    teardown(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +401,10 @@ int main(void)
         cmocka_unit_test(invalid_global_silence_mutes_nothing),
         cmocka_unit_test(a_copy_can_be_changed_only_while_the_site_is_disconnected),
         cmocka_unit_test(a_copy_without_an_original_can_be_expired),
+        cmocka_unit_test(a_disconnected_edge_repeats_a_recurring_silence),
+        cmocka_unit_test(an_edge_does_not_repeat_in_an_unknown_time_zone),
+        cmocka_unit_test(a_change_on_standby_applies_to_one_repetition),
+        cmocka_unit_test(an_outdated_mirror_does_not_revive_a_canceled_series),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -353,6 +353,37 @@ static void a_recurring_silence_survives_a_long_downtime(void **state)
     world_clear(&w);
 }
 
+static void suspend(struct world *w, int64_t ms)
+{
+    w->now.wall_ms += ms;
+    w->now.mono_ms += ms;
+}
+
+/* The longer absence also exceeds the retention period of expired silences. */
+static void a_series_continues_after_its_only_node_missed_a_whole_occurrence(void **state UNUSED)
+{
+    for (int variant = 0; variant < 4; variant++) {
+        int64_t away_ms = (variant < 2 ? 8 : 13) * MS_PER_DAY;
+        struct world w;
+
+        setup(&w);
+        (void)id_of(&w, post(&w, "team", "plat", weekly));
+        advance(&w, 2 * MS_PER_H);
+        suspend(&w, away_ms);
+        if (variant % 2 == 1)
+            world_restart(&w);
+        tick(&w);
+        suspend(&w, 14 * MS_PER_DAY - away_ms - 2 * MS_PER_H);
+        advance(&w, MS_PER_MIN);
+        grant(&w, fra_e1, UUID_A);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        assert_int_equal(pages_to(&w, "http://pager/"), 0);
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
+        assert_int_equal(pages_to(&w, "http://pager/"), 1);
+        world_clear(&w);
+    }
+}
+
 static void preview_and_list_count_the_affected_alerts(void **state)
 {
     static const char *const preview_body =
@@ -584,6 +615,7 @@ int main(void)
         cmocka_unit_test(a_recurring_silence_repeats_until_it_is_expired),
         cmocka_unit_test(an_edit_without_recurrence_changes_only_this_occurrence),
         cmocka_unit_test(a_recurring_silence_survives_a_long_downtime),
+        cmocka_unit_test(a_series_continues_after_its_only_node_missed_a_whole_occurrence),
         cmocka_unit_test(preview_and_list_count_the_affected_alerts),
         cmocka_unit_test(the_end_of_a_long_silence_is_logged),
         cmocka_unit_test(an_ineffective_silence_gets_a_warning_or_an_error),

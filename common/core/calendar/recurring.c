@@ -1,6 +1,6 @@
-#include "global/core/incidents/silences/recurring.h"
+#include "common/core/calendar/recurring.h"
 
-#include "global/core/config/local_time.h"
+#include "common/core/calendar/local_instant.h"
 
 #include <assert.h>
 
@@ -122,9 +122,9 @@ struct silence silence_repeat_next(const struct silence *s, const struct templat
     int64_t times;
 
     assert(every > 0); /* Callers check silence_repeats. */
-    times = max_i64((now.wall_ms - s->ends_wall_ms) / every, 0);
-    /* Loop because a daylight saving change can make an occurrence end an hour earlier, which may
-     * be in the past. */
+    /* A daylight saving change can make an occurrence end an hour earlier or later, so begin with
+     * one that would otherwise have ended. */
+    times = max_i64((now.wall_ms - s->ends_wall_ms) / every - 1, 0);
     do {
         next.starts_wall_ms = s->starts_wall_ms + ++times * every;
         next.ends_wall_ms = next.starts_wall_ms + length;

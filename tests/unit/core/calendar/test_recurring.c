@@ -1,5 +1,5 @@
 /* Tests when the next occurrence of a recurring silence starts and ends. */
-#include "global/core/incidents/silences/recurring.h"
+#include "common/core/calendar/recurring.h"
 #include "tests/lib/test.h"
 
 /* A fake Europe/Berlin time zone with daylight saving time from 2026-03-29 01:00 UTC to 2026-10-25
@@ -119,6 +119,19 @@ static void an_edited_start_time_discards_the_dst_delay(void **state)
     arena_free(a);
 }
 
+static void an_occurrence_that_the_clock_change_delayed_is_not_skipped(void **state UNUSED)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct label v[2];
+    struct silence s =
+        make_silence("2026-10-20T04:00:00Z", "2026-10-20T05:00:00Z", "1d", "Europe/Berlin", v);
+
+    s = silence_repeat_next(
+        &s, &zones, (struct now){.wall_ms = s.ends_wall_ms + 7 * MS_PER_DAY + MS_PER_MIN}, a);
+    assert_str_eq(time_rfc3339_ms(a, s.starts_wall_ms), "2026-10-27T05:00:00.000Z");
+    assert_int_equal(s.updated_wall_us, 100 + 7);
+}
+
 static void an_invalid_recurrence_is_rejected(void **state)
 {
     static const struct {
@@ -180,6 +193,7 @@ int main(void)
         cmocka_unit_test(the_next_occurrence_starts_at_the_same_time_of_day),
         cmocka_unit_test(an_occurrence_survives_a_skipped_or_repeated_hour),
         cmocka_unit_test(an_edited_start_time_discards_the_dst_delay),
+        cmocka_unit_test(an_occurrence_that_the_clock_change_delayed_is_not_skipped),
         cmocka_unit_test(an_invalid_recurrence_is_rejected),
         cmocka_unit_test(the_end_keeps_its_local_time),
     };
