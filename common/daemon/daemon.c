@@ -18,6 +18,9 @@
 
 #define LOG_COMPONENT "daemon"
 
+/* Only a global node needs the HTTP server's default, for the batches of all edges. */
+#define EDGE_REQUESTS_BYTES_MAX MIB(128)
+
 /* ---- Engine steps ---- */
 
 static void stop_http(struct daemon *d);
@@ -328,6 +331,7 @@ static int listen_all(struct daemon *d, uint16_t *ret_port, struct err *err)
                                       .on_close = daemon_on_gone,
                                       .on_drain = daemon_on_drain,
                                       .arg = d,
+                                      .paces_large_requests = true,
                                       .body_limit = daemon_body_limit,
                                       .tls = web_config_tls(d->web),
                                       .guard = &d->guard};
@@ -482,11 +486,14 @@ static int open_io(struct daemon *d, struct err *err)
     struct client_options client_options = {.user_agent = d->program->user_agent,
                                             .unacknowledged_ms = d->program->unacknowledged_ms,
                                             .destinations = &d->settings->destinations};
+    struct http_server_options server_options = {
+        .body_total_bytes_max =
+            d->program->federation_address != NULL ? 0 : EDGE_REQUESTS_BYTES_MAX};
 
     if (open_store(d, err) < 0 || load_revocations(d, err) < 0 || load_web_config(d, err) < 0 ||
         client_new(d->loop, &client_options, &d->client, err, daemon_on_delivered, d) < 0)
         return err->code;
-    d->http = http_server_new(d->loop, NULL);
+    d->http = http_server_new(d->loop, &server_options);
     daemon_guard_init(d);
     web_health_init(d);
     return listen_web(d, err) < 0 || listen_federation(d, err) < 0 ? err->code : 0;

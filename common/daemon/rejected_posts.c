@@ -91,6 +91,8 @@ const char *rejected_posts_advice(int status)
     case 404:
         return "The path does not match --web.route-prefix. Set path_prefix in the sender's "
                "configuration.";
+    case 413:
+        return "A request has too many alerts or labels. Make the sender use smaller batches.";
     case 429:
         return "The edge is receiving too many requests. Check rate_limit in --web.config.file.";
     default:

@@ -65,7 +65,7 @@ void web_health_answered(struct daemon *d, const struct http_request *req, int s
 {
     if (!posts_alerts(req))
         return;
-    if (status == 401 || status == 403 || status == 404)
+    if (status == 401 || status == 403 || status == 404 || status == 413)
         note_rejected(d, req, status);
     else if (rejected_posts_accept(&d->rejected_posts, req->peer.address,
                                    http_request_header(req, "user-agent"),

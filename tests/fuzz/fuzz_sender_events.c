@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     /* The parsers only shorten a body that is larger than any fuzzed input. */
     if (size % 2 == 1)
-        http.body = sender_body_repair(http.body, true, scratch);
+        (void)!sender_body_repair(http.body, http.body.n - 1, STR("alerts"), scratch, &http.body);
     assert(!opsgenie_request_id_read(path, &status) || sender_alert_id_valid(status.alert_id));
     for (size_t i = 0; i < ARRAY_SIZE(protocols); i++) {
         struct arena *a CLEARED_ARENA = arena_new(0);

@@ -1,5 +1,7 @@
 #include "common/base/json/json.h"
 
+#include "common/base/text/float_text.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -116,9 +118,13 @@ struct str json_view_format_escaped(const struct json_view *v, struct arena *a)
 
 double json_view_double(const struct json_view *v)
 {
-    struct json_object *o = json_view_is(v, JSON_NUMBER) ? to_number(v) : NULL;
-    double d = json_object_get_double(o);
+    struct json_object *o;
+    double d;
 
+    if (json_view_is(v, JSON_NUMBER) && !json_view_is_integer(v) && float_parse(v->text, &d))
+        return d;
+    o = json_view_is(v, JSON_NUMBER) ? to_number(v) : NULL;
+    d = json_object_get_double(o);
     json_object_put(o);
     return d;
 }

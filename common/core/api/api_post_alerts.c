@@ -17,11 +17,19 @@
 #define AHEAD_MS MS_PER_MIN
 #define AHEAD_MAX_MS (26 * MS_PER_H)
 
+/* Tiny values cost many times their size in memory and time, so their number is limited too. A pair
+ * is a label or an annotation. */
+#define POST_ALERTS_MAX 100000
+#define POST_PAIRS_MAX 1000000
+#define MAP_PAIRS_MAX 10000
+#define REPAIR_GROWTH_MAX MIB(4)
+
 /* One decoded element of the request body. */
 struct posted {
     bool is_null;
     bool unreadable;
     bool has_labels;
+    bool lacks_annotations; /* Some were skipped because of MAP_PAIRS_MAX. */
     struct label *labels, *annotations;
     size_t labels_n, annotations_n;
     struct str generator_url;
@@ -43,6 +51,8 @@ struct reader {
         struct str text;
         int64_t wall_ms;
     } time[2]; /* cache of the last startsAt and endsAt, which often repeat within a request */
+    size_t pairs; /* in all alerts so far */
+    bool is_too_large;
     struct api_error *error;
 };
 
@@ -130,9 +140,17 @@ static void decode_plain_pairs(struct reader *r)
         n = json_reader_plain_pairs(&r->json, (struct str *)(void *)(r->labels.v + r->labels.n),
                                     r->labels.cap - r->labels.n);
         r->labels.n += n;
-    } while (r->labels.n == r->labels.cap);
+    } while (r->labels.n == r->labels.cap && r->labels.n <= MAP_PAIRS_MAX);
 }
 
+/* Stops the decoding. The alerts that are complete are still accepted. */
+static void stop_at_limit(struct reader *r)
+{
+    r->is_too_large = true;
+    json_reader_fail(&r->json, "too many values");
+}
+
+/* Returns -E2BIG, without recording an error, if it has kept only the first MAP_PAIRS_MAX pairs. */
 static int decode_map(struct reader *r, const char *name, struct label **ret, size_t *ret_n,
                       bool *ret_present)
 {
@@ -157,7 +175,19 @@ static int decode_map(struct reader *r, const char *name, struct label **ret, si
         l->name = copy_key(r, key);
         if (decode_text(r, name, &l->value) < 0)
             result = -EINVAL;
+        if (r->labels.n > MAP_PAIRS_MAX) {
+            while (json_reader_key(&r->json, &key))
+                json_reader_skip(&r->json);
+            break;
+        }
     }
+    if (r->labels.n > MAP_PAIRS_MAX) {
+        r->labels.n = MAP_PAIRS_MAX;
+        result = result < 0 ? result : -E2BIG;
+    }
+    r->pairs += r->labels.n;
+    if (r->pairs > POST_PAIRS_MAX)
+        stop_at_limit(r);
     *ret_n = r->labels.n;
     *ret = arena_alloc_raw(r->a, r->labels.n * sizeof(struct label));
     if (r->labels.n > 0)
@@ -173,11 +203,19 @@ static inline bool is_key(struct str key, struct str name)
 static int decode_member(struct reader *r, struct str key, struct posted *p)
 {
     bool present;
+    int rc;
 
-    if (is_key(key, STR("labels")))
-        return decode_map(r, "labels", &p->labels, &p->labels_n, &p->has_labels);
-    if (is_key(key, STR("annotations")))
-        return decode_map(r, "annotations", &p->annotations, &p->annotations_n, &present);
+    if (is_key(key, STR("labels"))) {
+        rc = decode_map(r, "labels", &p->labels, &p->labels_n, &p->has_labels);
+        return rc == -E2BIG
+                   ? reject(r, 400, 400, "an alert has too many labels (maximum %d)", MAP_PAIRS_MAX)
+                   : rc;
+    }
+    if (is_key(key, STR("annotations"))) {
+        rc = decode_map(r, "annotations", &p->annotations, &p->annotations_n, &present);
+        p->lacks_annotations = rc == -E2BIG;
+        return p->lacks_annotations ? 0 : rc;
+    }
     if (is_key(key, STR("startsAt")))
         return decode_time(r, "startsAt", &p->starts_wall_ms);
     if (is_key(key, STR("endsAt")))
@@ -211,18 +249,40 @@ static void decode_one(struct reader *r)
     p->unreadable |= r->json.fault != NULL;
 }
 
+/* Replaces each invalid byte with U+FFFD, as Go does. That can triple the size, so once the
+ * body has grown by REPAIR_GROWTH_MAX, question marks replace the non-ASCII bytes in the rest of an
+ * invalid string. */
+static struct str repair_utf8(struct str body, struct arena *a)
+{
+    size_t spare = 2 * body.n < REPAIR_GROWTH_MAX ? 2 * body.n : REPAIR_GROWTH_MAX;
+    char *start = arena_alloc_raw(a, body.n + spare), *to = start;
+
+    for (;;) {
+        size_t at = utf8_valid_run(body);
+
+        to = mempcpy(to, body.p, at);
+        if (at == body.n)
+            return (struct str){start, (size_t)(to - start)};
+        if (spare >= 2) {
+            to = mempcpy(to, "\xEF\xBF\xBD", 3);
+            spare -= 2;
+            at++;
+        } else {
+            for (; at < body.n && body.p[at] != '"'; at++)
+                *to++ = (uint8_t)body.p[at] < 0x80 ? body.p[at] : '?';
+        }
+        body = str_sub(body, at, body.n);
+    }
+}
+
 /* Decodes the list of alerts. Like Alertmanager, it ignores anything after the list. Returns
  * -EINVAL if the body is not a list. */
 static int decode(struct reader *r, struct str body)
 {
     enum json_kind kind;
-    struct buf repaired;
 
-    if (utf8_valid_run(body) < body.n) {
-        buf_init(&repaired, 3 * body.n);
-        utf8_add_repaired(&repaired, body);
-        body = buf_take(&repaired, r->a);
-    }
+    if (!utf8_valid(body))
+        body = repair_utf8(body, r->a);
     json_reader_init(&r->json, body, true);
     kind = json_reader_kind(&r->json);
     if (kind != JSON_ARRAY) {
@@ -230,8 +290,19 @@ static int decode(struct reader *r, struct str body)
         if (kind != JSON_NULL && kind != JSON_END)
             return reject(r, 400, 400, NOT_DECODED "the body must be a JSON array of alerts");
     } else {
-        for (json_reader_open(&r->json); json_reader_more(&r->json);)
-            decode_one(r);
+        for (json_reader_open(&r->json); json_reader_more(&r->json);) {
+            if (r->posted.n < POST_ALERTS_MAX)
+                decode_one(r);
+            else
+                stop_at_limit(r);
+        }
+    }
+    if (r->is_too_large) {
+        *r->error = (struct api_error){0}; /* The loss of alerts matters most. */
+        (void)reject(r, 413, 413,
+                     "only the first alerts were accepted; send at most %d alerts with %d labels "
+                     "and annotations in one request",
+                     POST_ALERTS_MAX, POST_PAIRS_MAX);
     }
     if (r->json.fault != NULL)
         (void)reject(r, 400, 400, NOT_DECODED "invalid JSON at byte %zu: %s",
@@ -447,7 +518,7 @@ static void apply_rules(struct posted *v, size_t n, const struct api_post_rules 
             continue;
         in = to_input(&v[i], rules->resolve_timeout_ms, now);
         fits = api_truncate_alert(&in, a, &cut);
-        ret->cut += cut;
+        ret->cut += cut || v[i].lacks_annotations;
         if (in.ends_wall_ms > now.wall_ms)
             ret->received_firing++;
         else

@@ -140,12 +140,41 @@ const struct tv *tv_map_find(struct tv map, struct str key)
     return e != NULL ? &e->value : NULL;
 }
 
-/* An insertion sort lets later duplicates win, and is fast enough because template maps are
- * small. */
+#define INSERTION_SORT_MAX 64
+
+static int by_key_and_position(const void *a, const void *b)
+{
+    const struct tv_entry *x = *(struct tv_entry *const *)a, *y = *(struct tv_entry *const *)b;
+    int order = str_cmp(x->key, y->key);
+
+    return order != 0 ? order : (x > y) - (x < y);
+}
+
+static size_t sort_large_map(struct tv_entry *v, size_t n)
+{
+    struct tv_entry *copy = memcpy(xcalloc(n, sizeof(*v)), v, n * sizeof(*v));
+    struct tv_entry **sorted = xcalloc(n, sizeof(struct tv_entry *));
+    size_t kept = 0;
+
+    for (size_t i = 0; i < n; i++)
+        sorted[i] = &copy[i];
+    qsort(sorted, n, sizeof(struct tv_entry *), by_key_and_position);
+    for (size_t i = 0; i < n; i++) {
+        if (i + 1 == n || !str_eq(sorted[i]->key, sorted[i + 1]->key))
+            v[kept++] = *sorted[i];
+    }
+    free(sorted);
+    free(copy);
+    return kept;
+}
+
+/* Later duplicates win. Most maps are small, and an insertion sort needs no allocation. */
 size_t tv_map_sort(struct tv_entry *v, size_t n)
 {
     size_t kept = 0;
 
+    if (n > INSERTION_SORT_MAX)
+        return sort_large_map(v, n);
     for (size_t i = 0; i < n; i++) {
         struct tv_entry e = v[i];
         size_t low = 0, high = kept;

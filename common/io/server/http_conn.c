@@ -24,6 +24,10 @@
 #define STALL_MS 100
 /* The limit keeps a client from holding its connection by sending a byte at each deadline. */
 #define DEADLINE_RENEWALS_MAX 2
+/* For paces_large_requests. The pause is long enough to commit and send a page. */
+#define LARGE_BODY_BYTES KIB(128)
+#define SLOW_REQUEST_MS 20
+#define PAUSE_MS_MAX 250
 
 static const unsigned conn_next[CONN_STATES] = {
     [CONN_HANDSHAKE] = BIT(CONN_IDLE) | BIT(CONN_DEAD),
@@ -113,6 +117,7 @@ void conn_request_release(struct conn *c)
     c->request = (struct http_request){0};
     c->server->stats.body_bytes -= c->body_counted;
     c->body_counted = 0;
+    buf_clear(&c->reader.body); /* The connection can linger long after a rejection. */
     c->drained = false;
     free(c->user);
     c->user = NULL;
@@ -178,6 +183,32 @@ static void request_fill(struct conn *c)
     HASH_ADD(hh, c->server->by_id, request.id, sizeof(c->request.id), c);
 }
 
+static bool is_paced(const struct conn *c)
+{
+    return c->listener->o.paces_large_requests && c->reader.body.n > LARGE_BODY_BYTES;
+}
+
+static void request_deliver(struct conn *c)
+{
+    struct http_server *s = c->server;
+    bool paced = is_paced(c);
+    int64_t began_ms = paced ? loop_enter(s->loop).mono_ms : 0, took_ms;
+
+    c->listener->o.on_request(&c->request, c->listener->o.arg);
+    took_ms = paced ? loop_enter(s->loop).mono_ms - began_ms : 0;
+    if (took_ms >= SLOW_REQUEST_MS)
+        s->pause_until_ms = began_ms + took_ms + min_i64(took_ms, PAUSE_MS_MAX);
+}
+
+/* Returns true if the complete request must wait. The deadline's timer then resumes it. */
+static bool request_postpone(struct conn *c)
+{
+    if (!is_paced(c) || now_ms(c) >= c->server->pause_until_ms)
+        return false;
+    loop_timer_set(&c->deadline, c->server->pause_until_ms);
+    return true;
+}
+
 static void request_begin(struct conn *c)
 {
     const struct http_guard *guard = c->listener->o.guard;
@@ -192,7 +223,7 @@ static void request_begin(struct conn *c)
     if (guard != NULL)
         guard->authenticate(&c->request, guard->arg);
     else
-        c->listener->o.on_request(&c->request, c->listener->o.arg);
+        request_deliver(c);
 }
 
 void http_admit(struct http_server *server, uint64_t id, struct str user)
@@ -207,7 +238,7 @@ void http_admit(struct http_server *server, uint64_t id, struct str user)
         c->request.user = str_from(c->user);
     }
     conn_enter(c, CONN_APP);
-    c->listener->o.on_request(&c->request, c->listener->o.arg);
+    request_deliver(c);
 }
 
 static bool cert_is_valid(struct conn *c)
@@ -234,14 +265,16 @@ void conn_recheck(struct conn *c)
 
 /* ---- Reading requests ---- */
 
+/* Large requests leave an eighth of the memory to small ones, such as a single alert. */
 static bool count_body(struct conn *c)
 {
     struct http_server *s = c->server;
     size_t held = c->reader.head.cap + c->reader.body.cap;
+    size_t total = s->o.body_total_bytes_max, reserve = held > total / 128 ? total / 8 : 0;
 
     s->stats.body_bytes += held - c->body_counted;
     c->body_counted = held;
-    if (s->stats.body_bytes <= s->o.body_total_bytes_max)
+    if (s->stats.body_bytes <= total - reserve)
         return true;
     s->stats.refused_body_memory++;
     conn_fail(c, 503, "the server is receiving too much request data; retry later");
@@ -268,6 +301,8 @@ static void on_reader_state(struct conn *c)
         }
         return;
     case HTTP_READER_DONE:
+        if (request_postpone(c))
+            return;
         if (cert_is_valid(c))
             request_begin(c);
         else
@@ -312,7 +347,10 @@ static bool conn_read(struct conn *c)
     struct evbuffer *input = bufferevent_get_input(c->bev);
     size_t n = evbuffer_get_contiguous_space(input), used;
 
-    if (n == 0) {
+    if (c->reader.state == HTTP_READER_DONE) {
+        if (request_postpone(c))
+            return false;
+    } else if (n == 0) {
         if (c->tls || c->state != CONN_BODY || !read_direct(c))
             return false;
         if (c->state != CONN_BODY)
@@ -470,6 +508,10 @@ static void on_deadline(void *arg)
     struct conn *c = arg;
     struct http_server_stats *stats = &c->server->stats;
 
+    if (c->state == CONN_BODY && c->reader.state == HTTP_READER_DONE) {
+        conn_process(c);
+        return;
+    }
     if (c->renewals < DEADLINE_RENEWALS_MAX && is_server_behind(c)) {
         c->renewals++;
         /* In CONN_REPLY, the deadline is for reading the queued part. */

@@ -85,6 +85,7 @@ struct http_server {
     struct loop *loop;
     struct http_server_options o;
     struct http_server_stats stats;
+    int64_t pause_until_ms; /* Large requests wait until this time. */
     struct {
         struct listener **v;
         size_t n, cap;

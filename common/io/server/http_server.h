@@ -78,6 +78,9 @@ struct http_listener_options {
     /* Set if clients abandon a handshake after handshake_ms and retry. Under overload, the server
      * then drops connections that have waited too long. */
     bool drop_stale_handshakes;
+    /* If set, a large request that took long is followed by a pause before the next large one, so
+     * that several of them do not block the loop in a row. */
+    bool paces_large_requests;
 };
 
 /* A zero member selects its default. Timeouts apply to a whole phase, not to each read. */

@@ -259,6 +259,28 @@ static void end_previous_firings(struct edge *e, const struct engine_request *r,
         standby_update(e, edge_standby(e), now, out);
 }
 
+/* A new alert costs many times more than a repeat, so a large request would delay pages. */
+#define POST_NEW_ALERTS_MAX 20000
+#define POST_NEW_PAIRS_MAX 250000 /* labels and annotations of those alerts */
+#define POST_SMALL_BYTES KIB(256) /* A body of this size cannot reach those limits. */
+
+/* Removes the new alerts beyond the limits. The sender's next attempt adds more of them. */
+static bool postpone_new_alerts(const struct edge *e, struct api_post *post)
+{
+    size_t n = post->n, alerts = 0, pairs = 0;
+
+    post->n = 0;
+    for (const struct alert_input *in = post->v; in < post->v + n; in++) {
+        if (alerts_find(edge_alerts(e), in->fp) == NULL) {
+            pairs += in->labels.n + in->annotations.n;
+            if (++alerts > POST_NEW_ALERTS_MAX || pairs > POST_NEW_PAIRS_MAX)
+                continue;
+        }
+        post->v[post->n++] = *in;
+    }
+    return post->n < n;
+}
+
 /* Applies the posted alerts. Returns the transaction that the response must wait for, or 0 if there
  * is none. This can be an earlier transaction, because a repeated alert must also wait until its
  * original transition is committed. */
@@ -352,7 +374,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     struct api_error error;
     struct post_count count;
     uint64_t wait;
-    bool admitted;
+    bool admitted, postponed;
 
     if (api_post_parse(r, &rules, now, out_arena(out), &post, &error) < 0) {
         record_rejected_post(r, error.message, out);
@@ -367,6 +389,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     count_truncated(e, post.cut, out);
     alerts_prefetch(edge_alerts(e), post.v, post.n);
     edge_senders_identify(r, &post);
+    postponed = r->body.n > POST_SMALL_BYTES && postpone_new_alerts(e, &post);
     /* If there is no room, reject the request before applying any of it, so that the sender retries
      * all of it. */
     count = count_post(e, &post, now);
@@ -392,6 +415,10 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
         reject_post(r,
                     "\"the alerts were accepted for local notification but not forwarded to the "
                     "global tier because the spool is full; retry later\"",
+                    out);
+    } else if (postponed && post.error.status != 413) {
+        routes->count.posts_rejected_queue++;
+        reject_post(r, "\"only some of the new alerts were accepted; retry to add more of them\"",
                     out);
     } else {
         answer_post(e, r, wait, &post, out);

@@ -74,6 +74,11 @@ def test_equal_numbers_are_equal_keys(edge):
         assert edge.call("/webhooks/json", {"action": action, "id": number})[1]["dedup_keys"] == ["job-12345678"]
 
 
+def test_a_mapping_finds_its_fields_among_many_others(edge):
+    body = {"id": 7, **{f"{letter}{n}": n for n in range(50) for letter in "zea"}, "action": "trigger"}
+    assert edge.call("/webhooks/json", body)[1]["dedup_keys"] == ["job-7"]
+
+
 def test_scanned_bytes_count_toward_the_limit_of_a_mapping(edge):
     body = {"action": "trigger", "id": 1, "lines": ["everything is fine"] * 20_000 + ["failed"]}
     assert edge.call("/webhooks/json", body)[0] == 200

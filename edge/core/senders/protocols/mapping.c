@@ -70,15 +70,15 @@ static int render(struct sender_request *q, struct str template, struct tv data,
     struct template_env env = q->env;
     struct buf b = BUF_EMPTY;
     struct template_set *no_files = template_set_new();
+    size_t bytes = (size_t)min_i64((int64_t)q->http->body.n, SENDER_WEBHOOK_BYTES_MAX);
     uint64_t work = 0;
     struct str text;
     int rc;
 
     env.mixed_numbers = true;
     env.work = &work;
-    env.limits =
-        (struct template_limits){.output_bytes = SENDER_WEBHOOK_BYTES_MAX,
-                                 .steps = (STEPS_PER_TEMPLATE + q->http->body.n / 2) / q->events_n};
+    env.limits = (struct template_limits){.output_bytes = SENDER_WEBHOOK_BYTES_MAX,
+                                          .steps = (STEPS_PER_TEMPLATE + bytes / 2) / q->events_n};
     rc = template_execute(no_files, TEMPLATE_TEXT, template, data, &env, scratch, &text, &q->err);
     template_set_free(no_files);
     if (rc < 0)

@@ -7,13 +7,34 @@
 
 #include <errno.h>
 
+/* Formatting takes up to a kilobyte for each value, and no field has room for more than these. */
+#define FORMATTED_VALUES_MAX 2500
+
+/* Returns a copy of `v` with at most *left further values. */
+static struct json_view first_values(const struct json_view *v, size_t *left, struct arena *a)
+{
+    struct json_view copy = *v, *kept;
+
+    if (json_view_count(v) == 0)
+        return copy;
+    copy.v = kept = ARENA_ARRAY(a, struct json_view, v->n < *left ? v->n : *left);
+    for (copy.n = 0; copy.n < v->n && *left > 0; copy.n++) {
+        --*left;
+        kept[copy.n] = first_values(&v->v[copy.n], left, a);
+    }
+    return copy;
+}
+
 static struct str text_of(const struct json_view *v, struct arena *a)
 {
     if (v == NULL)
         return STR_EMPTY;
     if (json_view_is(v, JSON_STRING))
         return arena_str(a, v->text);
-    return json_view_format(v, a);
+    struct arena *scratch CLEARED_ARENA = arena_new(KIB(1));
+    struct json_view first = first_values(v, &(size_t){FORMATTED_VALUES_MAX}, scratch);
+
+    return json_view_format(&first, a);
 }
 
 struct str sender_json_text(const struct json_view *o, const char *key, struct arena *a)
@@ -27,8 +48,9 @@ void sender_json_annotate(struct sender_event *ev, const struct json_view *detai
         sender_event_annotate(ev, STR("details"), text_of(details, a), a);
         return;
     }
-    JSON_VIEW_EACH (details, it)
-        sender_event_annotate(ev, it->key, text_of(json_view_nonnull(it), a), a);
+    for (size_t i = 0; i < details->n && ev->annotations.n < SENDER_FIELDS_MAX; i++)
+        sender_event_annotate(ev, details->v[i].key, text_of(json_view_nonnull(&details->v[i]), a),
+                              a);
 }
 
 int sender_request_reserve(struct sender_request *q, size_t n)
@@ -102,9 +124,18 @@ static enum sender_outcome parse_events(struct sender_request *q, const struct j
 static int parse_json(struct sender_request *q, struct str text, struct arena *scratch,
                       const struct json_view **ret)
 {
-    static const struct json_opt opt = {.repair_utf8 = true, .unique_keys = true};
+    static const struct json_opt opt = {
+        .repair_utf8 = true, .unique_keys = true, .values_max = SENDER_JSON_VALUES_MAX};
 
     return json_view_parse_with(text, opt, scratch, ret, &q->err);
+}
+
+static struct str events_path(const struct sender_request *q)
+{
+    if (q->protocol == &protocol_grafana)
+        return STR("alerts");
+    return q->protocol == &protocol_json && q->sender->mapping != NULL ? q->sender->mapping->events
+                                                                       : STR_EMPTY;
 }
 
 /* Only a body with a valid key is repaired. If the repair fails, that key decides whom the alarm
@@ -122,10 +153,10 @@ static enum sender_outcome parse_body(struct sender_request *q, const struct sen
                     sender_body_next_value(&rest, p->key_field, &key);
          n++)
         q->sender = sender_find_by_key(all, key);
-    if (q->sender != NULL)
-        text = sender_body_repair(text, text.n > p->bytes_max, q->arena);
-    if (text.n > p->bytes_max) {
-        (void)err_set(&q->err, -E2BIG, "the request is larger than %zu KiB", p->bytes_max / 1024);
+    if (q->sender != NULL ? !sender_body_repair(text, p->bytes_max, events_path(q), scratch, &text)
+                          : text.n > p->bytes_max) {
+        (void)err_set(&q->err, -E2BIG, "the request is larger than %zu KiB, or has over %d values",
+                      p->bytes_max / 1024, SENDER_JSON_VALUES_MAX);
         return SENDER_TOO_LARGE;
     }
     return q->sender != NULL && parse_json(q, text, scratch, ret) == 0 ? SENDER_ACCEPTED

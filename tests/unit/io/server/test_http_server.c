@@ -415,7 +415,7 @@ static void total_memory_for_request_bodies_is_limited(void **state)
     static char body[300000];
     int first, second;
 
-    start(f, &(struct http_server_options){.body_total_bytes_max = 400000},
+    start(f, &(struct http_server_options){.body_total_bytes_max = 500000},
           (struct http_listener_options){0});
     first = connect_client(f);
     second = connect_client(f);
