@@ -11,6 +11,7 @@
 #include "edge/core/alerts/offline_alert_reader.h"
 #include "edge/core/node/rows.h"
 #include "global/core/cluster/node/rows.h"
+#include "global/core/config/manual_labels.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -23,6 +24,9 @@ struct contents {
     struct stored_alerts stored;
     uint64_t alerts, silences;  /* Used for an edge. */
     uint64_t incidents, open_n; /* Used for a global node. */
+    /* Open incidents about tocsin itself. The test daemon resolves them, because it has another
+     * name, configuration and certificate. */
+    uint64_t alarms;
 };
 
 /* Counts a firing alert. Alerts about the edge itself are skipped because they resolve when the
@@ -37,20 +41,23 @@ static void count_alert(uint64_t fp UNUSED, struct alert_row *row, bool logged U
 
 static void count_object(struct contents *c, uint32_t kind, struct str value)
 {
-    struct json_object *o = NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL, *system;
     int64_t expires_ms = 0;
     bool resolved = false;
 
-    if (json_parse_object(value, &o, NULL) < 0)
+    if (json_view_parse_object(value, a, &o, NULL) < 0)
         return; /* The daemon reports unparsable rows itself. */
     (void)!JSON_GET(o, NULL, INTO("expires_ms", &expires_ms), INTO("resolved", &resolved));
     if (kind == GLOBAL_ROW_INCIDENT && c->global) {
         c->incidents++;
         c->open_n += !resolved;
+        system = json_view_find(o, STR("system"));
+        c->alarms += !resolved && system != NULL &&
+                     !str_eq(json_view_text(system, "alertname"), STR(MANUAL_ALERTNAME));
     } else if (expires_ms > c->now_ms + MS_PER_MIN) {
         c->silences++;
     }
-    json_object_put(o);
 }
 
 static void count_row(const struct store_db_row *row, void *arg)
@@ -112,7 +119,7 @@ static int compare_all(const struct sandbox *a, const struct contents *c, struct
     if (rc == 0 && c->global)
         rc = compare_incidents(a, "", c->incidents, "incidents", err);
     if (rc == 0 && c->global)
-        rc = compare_incidents(a, "&state=open", c->open_n, "open incidents", err);
+        rc = compare_incidents(a, "&state=open", c->open_n - c->alarms, "open incidents", err);
     if (rc == 0 && !c->global)
         rc = compare_metric(a, "alertmanager_alerts", c->alerts, "firing alerts", err);
     if (rc == 0 && !c->global)

@@ -10,6 +10,7 @@ import tarfile
 from pathlib import Path
 
 import pytest
+from cluster import Cluster, free_port_base, wait_for
 from test_store_files import known, post, silence
 
 from edge import GOOD, Edge
@@ -97,6 +98,27 @@ def test_so_many_are_kept(folder: str) -> None:
     assert edge.end() == 0
     assert "backup of tocsin-edge on" in works("restore", "kept", "--data", "data", "--force", cwd=folder)
     refused("specify the backup file", "restore", "kept", "--data", "other", cwd=folder)
+
+
+def test_a_global_node_with_open_alarms_is_verified(tmp_path: Path) -> None:
+    jobs = [{"name": f"job{n}", "every": "1s"} for n in range(6)]
+    c = Cluster(tmp_path, os.environ["PROGRAMS"], free_port_base(10), {}, ["g1"])
+    c.make_pki()
+    c.write_configs(json.dumps({
+        "heartbeats": jobs, "receivers": [{"name": "pager", "webhook_configs": [{"url": "@RECEIVER@/pager"}]}],
+        "teams": [{"name": "root", "escalation_policy": "default"}],
+        "escalation_policies": [{"name": "default", "steps": [{"notify": [{"receiver": "pager"}], "delay": "1h"}]}]}), GOOD)
+
+    def has_all_alarms() -> bool:
+        out = ctl("backup", "b.tar", "--data", "data-g1", "--verify", cwd=str(tmp_path))
+        assert out.returncode == 0, out
+        return "loaded 6 incidents (6 open)" in out.stdout
+    try:
+        c.start_all()
+        wait_for("the alarms", 600, lambda: len(c.incidents("g1")) == len(jobs))
+        wait_for("the alarms in a backup", 60, has_all_alarms)
+    finally:
+        c.stop()
 
 
 def test_the_next_backup_removes_what_a_killed_one_left(folder: str) -> None:
