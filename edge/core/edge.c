@@ -629,7 +629,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
         break;
     case ENGINE_HEALTH:
         e->health = in.health;
-        edge_alarm_health(e, in.now, out);
+        edge_alarm_health(e, &e->load_alarm, in.now, out);
         break;
     case ENGINE_CLUSTER:
         edge_cluster_input(e, &in.cluster, out);

@@ -533,8 +533,10 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         break;
     case ENGINE_HEALTH:
         g->context.health = in->health;
-        if (g->context.started)
+        if (g->context.started) {
             incident_on_health(g, out);
+            file_alarms_on_health(g, out);
+        }
         break;
     case ENGINE_STOP:
         g->context.stopping = true;

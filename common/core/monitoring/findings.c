@@ -174,20 +174,20 @@ void findings_add_health(struct findings *f, const char *node, const struct engi
     const struct {
         const char *what, *action;
         int64_t ends_ms;
-        bool is_ca;
-    } files[] = {
-        {"certificate", "Renew it with a rollout or with \"tocsinctl pki renew\".",
-         h->cert_ends_wall_ms},
-        {"CA certificate", "Rotate the CA, as the TLS guide describes.", h->ca_ends_wall_ms, true},
-        {"revocation list", "Renew it with a rollout or with \"tocsinctl pki renew\".",
-         h->crl_ends_wall_ms},
-        {"web certificate", "Replace the cert_file of the node's web configuration.",
-         h->web_cert_ends_wall_ms}};
+        enum expiry_kind kind;
+    } files[] = {{"certificate", "Renew it with a rollout or with \"tocsinctl pki renew\".",
+                  h->cert_ends_wall_ms},
+                 {"CA certificate", "Rotate the CA, as the TLS guide describes.",
+                  h->ca_ends_wall_ms, EXPIRY_CA},
+                 {"revocation list", "Renew it with a rollout or with \"tocsinctl pki renew\".",
+                  h->crl_ends_wall_ms},
+                 {"web certificate", "Replace the cert_file of the node's web configuration.",
+                  h->web_cert_ends_wall_ms, EXPIRY_WEB}};
     int64_t first_ms = TIME_NEVER;
 
     for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
         int64_t left_ms = files[i].ends_ms - wall_ms;
-        const struct expiry_band *band = expiry_band_of(left_ms, files[i].is_ca);
+        const struct expiry_band *band = expiry_band_of(left_ms, files[i].kind);
 
         if (files[i].ends_ms == 0) /* The daemon has not reported it. */
             continue;

@@ -1,6 +1,7 @@
 #include "edge/core/alerts/alarm_kinds.h"
 
 #include "common/core/alerts/alert_table.h"
+#include "common/core/monitoring/load_alarm.h"
 #include "edge/core/node/node.h"
 
 const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
@@ -30,6 +31,7 @@ const struct alarm_kind alarm_kinds[ALARM_KINDS] = {
                               "The new --web.config.file would disable authentication, so the "
                               "previous configuration and its users remain active. Keep at least "
                               "one user in the file, or restart the edge to apply the change.")},
+    [ALARM_RELOAD] = {STR_INIT(LOAD_ALERTNAME), STR_INIT("warning"), STR_INIT(LOAD_ALARM_SUMMARY)},
     [ALARM_ALERTS_REJECTED] = {STR_INIT("TocsinAlertsRejected"), STR_INIT("warning"),
                                STR_INIT(
                                    "This edge is no longer rejecting alerts from any sender.")},

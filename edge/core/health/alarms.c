@@ -2,6 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/core/monitoring/expiry_bands.h"
+#include "common/core/monitoring/load_alarm.h"
 #include "edge/core/alerts/alarm_kinds.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/recorder_events.h"
@@ -315,6 +316,13 @@ static struct str certificate_summary(const struct edge *e, struct str what, int
     const struct federation_config *f = edge_config(e)->federation;
     struct str at = time_rfc3339_ms(a, ends_wall_ms), file = STR_EMPTY;
 
+    if (expiry_kind_of(what) == EXPIRY_WEB)
+        return arena_fmt(a,
+                         "The web certificate of edge " STR_FMT " expires on " STR_FMT
+                         " at " STR_FMT
+                         " UTC. Renew it, or Prometheus will be unable to send alerts.",
+                         STR_ARG(edge_options(e)->node), STR_ARG(str_sub(at, 0, 10)),
+                         STR_ARG(str_sub(at, 11, 16)));
     if (f != NULL)
         file = str_eq_c(what, "certificate") ? f->uplink.cert_file
                : str_eq_c(what, "ca")        ? f->uplink.ca_file
@@ -338,7 +346,7 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
     struct arena *a = out_arena(out);
     struct str summary = STR("The certificate or revocation list has been renewed.");
     const struct expiry_band *band =
-        expiry_band_of(ends_wall_ms - now.wall_ms, str_eq_c(what, "ca"));
+        expiry_band_of(ends_wall_ms - now.wall_ms, expiry_kind_of(what));
 
     if (band != NULL)
         summary = certificate_summary(e, what, ends_wall_ms, a);
@@ -362,15 +370,19 @@ static void set_health(struct edge *e, unsigned which, bool firing, struct str s
                   out);
 }
 
-void edge_alarm_health(struct edge *e, struct now now, struct out *out)
+void edge_alarm_health(struct edge *e, struct load_alarm *load, struct now now, struct out *out)
 {
     struct str rejected = str_from(edge_health(e)->alerts_rejected);
+    bool load_fails;
 
     if (!edge_is_started(e))
         return;
     set_certificate(e, STR("certificate"), edge_health(e)->cert_ends_wall_ms, now, out);
     set_certificate(e, STR("ca"), edge_health(e)->ca_ends_wall_ms, now, out);
     set_certificate(e, STR("crl"), edge_health(e)->crl_ends_wall_ms, now, out);
+    set_certificate(e, STR("web"), expiry_of_web_certificate(edge_health(e)), now, out);
+    if (load_alarm_review(load, edge_health(e), now.mono_ms, &load_fails))
+        set_health(e, ALARM_RELOAD, load_fails, STR_EMPTY, now, out);
     set_health(e, ALARM_STORE_FAILING, edge_health(e)->store_failing, STR_EMPTY, now, out);
     set_health(e, ALARM_WEB_CONFIG, edge_health(e)->authentication_removed, STR_EMPTY, now, out);
     set_health(e, ALARM_ALERTS_REJECTED, rejected.n > 0, rejected, now, out);

@@ -9,15 +9,15 @@
  *   TocsinClockWrong          {clock, severity=warning, site}
  *   TocsinReceiverFailing     {node, receiver, severity=warning, site}
  *   TocsinWebConfigRejected   {node, severity=warning, site}
+ *   TocsinReloadFailing       {node, severity=warning, site}
  *   TocsinAlertsRejected      {node, severity=warning, site}
  *   TocsinEventsRejected      {node, sender, severity=warning, site}
  *   TocsinCertificateExpiring {node, severity, site, what, within}
  *
  * An alarm that is the same for all edges of a cluster has no `node` label, so all edges raise the
  * same alert and only one of them notifies. `site` is absent without a federation. `clock` names
- * the node whose clock is wrong. `what` is certificate, ca or crl. `within` is 30d (severity
- * warning), 7d or 1d (both critical). Each of these thresholds is a separate alert, so that each
- * causes a notification. */
+ * the node whose clock is wrong. `what` is certificate, ca, crl or web. `within` names a period in
+ * expiry_bands.c. Each period is a separate alert, so that each causes a notification. */
 #pragma once
 
 #include "common/core/alerts/alert_table.h"
@@ -25,6 +25,7 @@
 
 struct edge;
 struct federation_config;
+struct load_alarm;
 struct out;
 
 /* Fires or resolves an alert that the edge generates itself. `admitted` allows the alert to be
@@ -55,7 +56,7 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
 
 /* Updates the alarms that depend on edge_health(e), after that has changed. Does nothing before the
  * start. */
-void edge_alarm_health(struct edge *e, struct now now, struct out *out);
+void edge_alarm_health(struct edge *e, struct load_alarm *load, struct now now, struct out *out);
 
 /* Raises TocsinClockWrong for the node named `clock`. `summary` describes the offset. */
 void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, struct now now,

@@ -1,6 +1,7 @@
 /* The members of struct edge, for edge.c and node.c only. All other files use node.h. */
 #pragma once
 
+#include "common/core/monitoring/load_alarm.h"
 #include "edge/core/node/node.h"
 
 struct edge {
@@ -20,6 +21,7 @@ struct edge {
     struct engine_start start;
     struct now started_at;
     struct engine_health health;
+    struct load_alarm load_alarm;
     int64_t wake_mono_ms; /* the wake-up time that the previous step requested */
     int64_t sweep_nflog_mono_ms, sweep_alerts_mono_ms; /* when the next sweeps are due */
     int64_t repeat_silences_mono_ms; /* when to continue the recurring silences, if disconnected */

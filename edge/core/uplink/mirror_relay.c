@@ -11,6 +11,8 @@
 /* The pause before mirrors that could not be stored are polled again. A request for a probe arrives
  * in a poll's response, so the pause must be well below the 2 s for which a node awaits a probe. */
 #define UNSTORED_PAUSE_MS 500
+/* After this time without a commit, polling resumes without confirming the mirrors. */
+#define POLL_COMMIT_WAIT_MS (10 * MS_PER_S)
 /* Each commit rewrites partly filled database pages, so in an alert storm the responses of all
  * nodes share one commit. */
 #define STORM_MIRRORS 16
@@ -92,9 +94,15 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
     edge_mirrors_expire(u->mirrors, now, out);
     if (!n->known || !n->reachable)
         return TIME_NEVER;
+    if (n->poll_txn != 0 && now.mono_ms >= n->poll_wait_until_ms) {
+        n->poll_txn = 0;
+        u->is_store_stalled = true;
+    }
     if (waits_for_own_mirrors(u, n, now))
         wake = n->lacks_own_since_ms + UPLINK_OWN_WAIT_MS;
-    else if (n->poll_txn == 0)
+    else if (n->poll_txn != 0)
+        wake = n->poll_wait_until_ms;
+    else
         wake = run_channel(u, n, CHANNEL_POLL, send_poll, now, out);
     if (edge_mirrors_lacking(u->mirrors, uplink_index(u, n)) ||
         u->standby.lacks_records(uplink_index(u, n), u->standby.arg))
@@ -107,9 +115,10 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
  * node may not be committed yet. */
 static void confirm_when_stored(struct uplink *u, struct uplink_node *n, struct now now)
 {
-    if (u->mirrors_txn != 0) {
+    if (u->mirrors_txn != 0 && !u->is_store_stalled) {
         n->poll_txn = u->mirrors_txn;
-    } else if (u->rows_lost) {
+        n->poll_wait_until_ms = now.mono_ms + POLL_COMMIT_WAIT_MS;
+    } else if (u->mirrors_txn != 0 || u->rows_lost) {
         /* The mirrors may not be stored, so poll again later without confirming them. */
         channel_hold(&n->channels[CHANNEL_POLL], UNSTORED_PAUSE_MS, now);
     } else {

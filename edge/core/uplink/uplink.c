@@ -539,6 +539,7 @@ void uplink_stored(struct uplink *u, uint64_t txn, enum store_result result, str
         u->mirrors_txn = 0;
     if (result == STORE_FULL)
         u->rows_lost = true;
+    u->is_store_stalled = result != STORE_OK;
 }
 
 bool uplink_rewrite_rows(struct uplink *u, size_t bytes_max, struct out *out)

@@ -164,6 +164,7 @@ struct uplink_node {
     /* The poll position that can be confirmed once `poll_txn` is committed. */
     uint64_t poll_pending_since, poll_pending_epoch;
     uint64_t poll_txn; /* the transaction that polling waits for, or 0 */
+    int64_t poll_wait_until_ms;
     /* Since when the node has lacked mirrors that it published itself, or TIME_NEVER if it lacks
      * none. */
     int64_t lacks_own_since_ms;
@@ -208,6 +209,8 @@ struct uplink {
     int64_t duty_put_ms; /* when `duty_txn` was submitted */
     /* The newest transaction that writes mirrors, or 0 once it has been committed or rejected. */
     uint64_t mirrors_txn;
+    /* The last commit has failed or is overdue, so polling must not wait for `mirrors_txn`. */
+    bool is_store_stalled;
     /* At least `custody` nodes have all rows that were appended before this time. */
     int64_t delivered_until_ms;
     /* The next value of `delivered_until_ms`, which applies once `custody` nodes have the row

@@ -4,6 +4,7 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics_writer.h"
+#include "common/core/monitoring/load_alarm.h"
 #include "global/core/cluster/node/node.h"
 #include "global/core/cluster/replication/file_hashes.h"
 #include "global/core/config/config.h"
@@ -29,6 +30,7 @@ struct file_alarms {
     struct known_differences known;
     bool has_reviewed; /* The incidents have been reviewed since a difference last ended. */
     int64_t check_mono_ms;
+    struct load_alarm load;
 };
 
 struct file_alarms *file_alarms_new(void)
@@ -250,6 +252,23 @@ static void check_mismatches(struct global *g, struct file_alarms *t, struct out
     t->has_reviewed = true;
     resolve_ended(g, &mismatch, out);
     resolve_ended(g, &config_mismatch, out);
+}
+
+void file_alarms_on_health(struct global *g, struct out *out)
+{
+    const struct label v[] = {{STR_INIT("alertname"), STR_INIT(LOAD_ALERTNAME)},
+                              {STR_INIT("node"), str_from(node_name(g))},
+                              {STR_INIT("severity"), STR_INIT("warning")}};
+    struct str title = arena_fmt(out_arena(out), LOAD_ALERTNAME " %s", node_name(g));
+    struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)}, .summary = STR(LOAD_ALARM_SUMMARY)};
+    bool firing;
+
+    if (!load_alarm_review(&node_modules(g)->file_alarms->load, &node_context(g)->health,
+                           node_now(g).mono_ms, &firing))
+        return;
+    alert.resolved = !firing;
+    (void)incident_update_system(g, title, &alert, STR("reload-failing"), title,
+                                 "the node has loaded all its files", out);
 }
 
 int64_t file_alarms_run(struct global *g, struct out *out)

@@ -1,5 +1,5 @@
-/* Opens a low-urgency incident if a team file was rejected, or if nodes have had different versions
- * of a configuration file for a long time. */
+/* Opens a low-urgency incident if a file was rejected, or if nodes have had different versions of a
+ * configuration file for a long time. */
 #pragma once
 
 #include "global/core/health/config_comparison.h"
@@ -19,6 +19,7 @@ void file_alarms_free(struct global *g);
 
 /* Call this after a reload, and with `old` NULL at startup. */
 void file_alarms_on_config(struct global *g, const struct global_config *old, struct out *out);
+void file_alarms_on_health(struct global *g, struct out *out);
 /* Returns when it must be called again (mono). */
 int64_t file_alarms_run(struct global *g, struct out *out);
 void file_alarms_metrics(const struct global *g, struct metrics *m);

@@ -416,6 +416,13 @@ static struct str certificate_summary(const struct global *g, const char *what, 
     struct str at =
         left_ms == TIME_NEVER ? STR_EMPTY : time_rfc3339_ms(a, node_now(g).wall_ms + left_ms);
 
+    if (expiry_kind_of(str_from(what)) == EXPIRY_WEB)
+        return arena_fmt(a,
+                         "The web certificate of global node %s %s on " STR_FMT " at " STR_FMT
+                         " UTC. Renew it, because the links in pages, callbacks and heartbeats of "
+                         "jobs need it.",
+                         node_name(g), left_ms <= 0 ? "expired" : "expires",
+                         STR_ARG(str_sub(at, 0, 10)), STR_ARG(str_sub(at, 11, 16)));
     return arena_fmt(a,
                      "The %s of global node %s (--federation.%s-file) %s on " STR_FMT " at " STR_FMT
                      " UTC. Renew it, because edges cannot connect once it has %s.%s",
@@ -436,7 +443,7 @@ static void update_band_incident(struct global *g, const char *what, const struc
                         {STR_INIT("severity"), band->severity},
                         {STR_INIT("what"), str_from(what)},
                         {STR_INIT("within"), band->within}};
-    const struct expiry_band *now = expiry_band_of(left_ms, strcmp(what, "ca") == 0);
+    const struct expiry_band *now = expiry_band_of(left_ms, expiry_kind_of(str_from(what)));
     /* The key for 30 days has no suffix. Stored incidents have these keys. */
     const char *suffix =
         str_eq_c(band->within, "30d") ? "" : arena_fmt(a, "/" STR_FMT, STR_ARG(band->within)).p;
@@ -489,4 +496,5 @@ void incident_on_health(struct global *g, struct out *out)
     check_certificate(g, "certificate", node_context(g)->health.cert_ends_wall_ms, out);
     check_certificate(g, "ca", node_context(g)->health.ca_ends_wall_ms, out);
     check_certificate(g, "crl", node_context(g)->health.crl_ends_wall_ms, out);
+    check_certificate(g, "web", expiry_of_web_certificate(&node_context(g)->health), out);
 }

@@ -88,6 +88,52 @@ static void certificate_alarm_fires_30_7_and_1_days_before_expiry(void **state)
     teardown(&w);
 }
 
+static void web_certificate_alarm_allows_a_renewal_with_15_days_left(void **state)
+{
+    static const struct {
+        int64_t days;
+        const char *labels;
+    } cases[] = {{14, NULL},
+                 {10, "\"warning\",\"site\":\"fra1\",\"what\":\"web\",\"within\":\"10d\""},
+                 {3, "\"critical\",\"site\":\"fra1\",\"what\":\"web\",\"within\":\"3d\""},
+                 {1, "\"critical\",\"site\":\"fra1\",\"what\":\"web\",\"within\":\"1d\""},
+                 {45, NULL}};
+    struct engine_health h = healthy();
+    struct world w;
+
+    (void)state;
+    setup(&w, FED);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        h.web_cert_ends_wall_ms = w.d.now.wall_ms + cases[i].days * MS_PER_DAY;
+        report_health(&w, h);
+        if (cases[i].labels != NULL)
+            assert_contains(certificate_alarm(&w), cases[i].labels);
+        else
+            assert_string_equal(certificate_alarm(&w), "");
+    }
+    teardown(&w);
+}
+
+static void a_rejected_reload_raises_an_alarm_after_ten_minutes(void **state)
+{
+    struct engine_health h = healthy();
+    struct world w;
+
+    (void)state;
+    setup(&w, FED);
+    str_copy(h.load_error, sizeof(h.load_error), STR("line 3: unknown key"));
+    for (int minutes = 0; minutes <= 10; minutes += 5) {
+        report_health(&w, h);
+        assert_int_equal(has_alarm(&w, "TocsinReloadFailing"), minutes == 10);
+        run(&w, 5 * MS_PER_MIN);
+    }
+    report_health(&w, healthy());
+    assert_false(has_alarm(&w, "TocsinReloadFailing"));
+    report_health(&w, h);
+    assert_false(has_alarm(&w, "TocsinReloadFailing"));
+    teardown(&w);
+}
+
 /* The alarm gives an absolute expiry time, so that it is still correct when it is repeated days
  * later. */
 static void certificate_alarm_includes_the_expiry_time(void **state)
@@ -439,6 +485,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(certificate_alarm_fires_30_7_and_1_days_before_expiry),
+        cmocka_unit_test(web_certificate_alarm_allows_a_renewal_with_15_days_left),
+        cmocka_unit_test(a_rejected_reload_raises_an_alarm_after_ten_minutes),
         cmocka_unit_test(certificate_alarm_includes_the_expiry_time),
         cmocka_unit_test(clock_alarm_is_updated_when_the_offset_changes_sign),
         cmocka_unit_test(alarm_notifies_and_resolves),

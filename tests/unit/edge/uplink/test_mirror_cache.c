@@ -161,6 +161,33 @@ static void mirror_is_not_confirmed_if_the_write_fails(void **state)
     teardown(&w);
 }
 
+/* Polls also carry acknowledgements and the requests of the status check. */
+static void polling_continues_while_the_disk_fails_or_hangs(void **state)
+{
+    struct world w;
+
+    (void)state;
+    for (int hangs = 0; hangs < 2; hangs++) {
+        setup(&w, FED2);
+        run(&w, 1000);
+        w.d.manual_store = true;
+        set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
+        run(&w, 1000);
+        if (!hangs)
+            driver_stored(&w.d, w.d.txn, STORE_UNKNOWN);
+        run(&w, hangs ? 11000 : 1000);
+        w.g[0].probe = 7;
+        run(&w, 1000);
+        assert_int_equal(w.g[0].probe, 0);
+        assert_int_equal(w.g[0].confirmed, 0);
+        w.d.manual_store = false;
+        driver_stored(&w.d, w.d.txn, STORE_OK);
+        run(&w, 6000);
+        assert_int_equal(w.g[0].confirmed, 9);
+        teardown(&w);
+    }
+}
+
 static void all_mirrors_are_relayed_again_after_a_restart(void **state)
 {
     struct world w;
@@ -504,6 +531,7 @@ int main(void)
         cmocka_unit_test(newer_mirror_replaces_the_old_and_older_is_ignored),
         cmocka_unit_test(old_resolved_mirror_is_deleted_once_all_nodes_have_it),
         cmocka_unit_test(mirror_is_not_confirmed_if_the_write_fails),
+        cmocka_unit_test(polling_continues_while_the_disk_fails_or_hangs),
         cmocka_unit_test(all_mirrors_are_relayed_again_after_a_restart),
         cmocka_unit_test(evicted_mirror_is_not_relayed_again_after_a_restart),
         cmocka_unit_test(restored_node_gets_its_acks_back),
