@@ -21,7 +21,7 @@
         name: tocsin
         tasks_from: prepare
 
-# A new global node raises TocsinEditsNotSynchronized if it has to wait for its first peer.
+# A new global node raises TocsinEditsNotSynchronized if it waits 10 minutes for its first peer.
 - name: Start the global nodes of a new deployment together
   hosts: tocsin_global
   gather_facts: false

@@ -54,6 +54,7 @@ struct peer {
     int64_t conflict_logged_ms;
     /* Number of consecutive probes that the peer answered late or only indirectly. */
     unsigned late_acks;
+    unsigned tcp_only_probes; /* Number of consecutive probes that it answered only over TCP. */
     struct gossip_peer_stats stats;
 };
 

@@ -1,11 +1,13 @@
 /* Failure detection. Peers are probed one at a time, in the same random order every round. If a
  * peer does not answer, it is probed through other peers and over TCP. This file also answers pings
  * and relays indirect pings for other nodes. */
+#include "common/core/gossip/blocked_udp.h"
 #include "common/core/gossip/gossip_state.h"
 
 #include <assert.h>
 
 #define LATE_ACKS_MIN 2
+#define TCP_ONLY_PROBES_MIN 5 /* Fewer can be the result of packet loss. */
 #define EXTRA_EXCHANGE_MS (4 * MS_PER_S)
 #define JOIN_PINGER_MS (4 * MS_PER_S)
 
@@ -148,6 +150,7 @@ void probe_end_due(struct gossip *g, struct now now, struct gossip_output *out)
     struct wire_accusation s = {
         .incarnation = m->m.incarnation, .node = m->m.name, .from = g->self->m.name};
 
+    m->tcp_only_probes = p->tcp_ok ? m->tcp_only_probes + 1 : 0;
     if (p->tcp_ok) {
         health_change(g, -1);
         g->stats.tcp_probes_ok++;
@@ -159,6 +162,17 @@ void probe_end_due(struct gossip *g, struct now now, struct gossip_output *out)
         peer_suspect(g, now, &s, out);
     }
     probe_finish(g, now, out);
+}
+
+const struct gossip_peer *gossip_next_without_udp(const struct gossip *g, size_t *at)
+{
+    while (*at < g->n) {
+        const struct peer *m = g->list[(*at)++];
+
+        if (is_present(m) && m->tcp_only_probes >= TCP_ONLY_PROBES_MIN)
+            return &m->m;
+    }
+    return NULL;
 }
 
 void probe_tcp_ack(struct gossip *g, uint32_t seq)
@@ -356,6 +370,7 @@ void probe_ack(struct gossip *g, struct now now, uint32_t seq, struct gossip_out
 
     if (g->probe.target != NULL && g->probe.seq == seq) {
         health_change(g, -1);
+        g->probe.target->tcp_only_probes = 0;
         record_round_trip(g->probe.target, now.mono_ms - g->probe.began_ms);
         exchange_if_indirect(g, now, g->probe.target, out);
         probe_finish(g, now, out);

@@ -4,6 +4,7 @@
 #include "common/base/text/short_list.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
+#include "common/core/gossip/blocked_udp.h"
 #include "common/core/monitoring/expiry_bands.h"
 #include "common/core/notify/outbox.h"
 
@@ -208,6 +209,21 @@ void findings_add_health(struct findings *f, const char *node, const struct engi
     if (h->alerts_rejected[0] != '\0')
         findings_add(f, CHECK_EDGES, CHECK_CRITICAL, "Correct the sender's URL or credentials.",
                      "A sender cannot post to %s. %s", node, h->alerts_rejected);
+}
+
+void findings_add_blocked_udp(struct findings *f, enum check check, const char *node,
+                              const struct gossip *gossip)
+{
+    const struct gossip_peer *peer;
+
+    for (size_t at = 0; gossip != NULL && (peer = gossip_next_without_udp(gossip, &at)) != NULL;)
+        findings_add(f, check, CHECK_WARNING,
+                     arena_fmt(f->arena, "Allow UDP on port %u in both directions.",
+                               (unsigned)peer->address.port)
+                         .p,
+                     "UDP is blocked between %s and its peer at %s, which can cause duplicate "
+                     "pages.",
+                     node, gossip_address_text(&peer->address, f->arena).p);
 }
 
 void findings_add_outage(struct findings *f, const char *node, const char *option,

@@ -6,6 +6,7 @@
 #include "common/base/now.h"
 
 struct engine_health;
+struct gossip;
 struct outage;
 struct outbox;
 struct receiver;
@@ -72,6 +73,9 @@ void findings_read(struct findings *f, const struct json_view *o);
  * earliest certificate expiry, "expires_ms". */
 void findings_add_health(struct findings *f, const char *node, const struct engine_health *h,
                          int64_t wall_ms, struct json_writer *w);
+/* Adds the peers that the node reaches only over TCP. `gossip` is NULL without a cluster. */
+void findings_add_blocked_udp(struct findings *f, enum check check, const char *node,
+                              const struct gossip *gossip);
 /* Adds a receiver whose last delivery failed, unless that was more than a day ago. If the receiver
  * `pages`, the finding is critical for the first hour. `option` selects the node in tocsinctl.
  * `others` is the number of other recipients with the same problem. */

@@ -229,6 +229,11 @@ struct turns *edge_cluster_turns(const struct edge *e)
     return edge_modules(e)->cluster->turns;
 }
 
+const struct gossip *edge_cluster_gossip(const struct edge *e)
+{
+    return edge_modules(e)->cluster->base.gossip;
+}
+
 bool edge_cluster_found_no_peers(const struct edge *e)
 {
     return cluster_found_no_peers(&edge_modules(e)->cluster->base);

@@ -17,6 +17,7 @@ struct edge;
 struct edge_cluster;
 struct edge_options;
 struct engine_cluster_input;
+struct gossip;
 struct gossip_part_type;
 struct metrics;
 struct out;
@@ -48,6 +49,7 @@ void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, s
 bool edge_cluster_ready(const struct edge *e);
 /* Returns the table that decides which peer notifies each group, or NULL without a cluster. */
 struct turns *edge_cluster_turns(const struct edge *e);
+const struct gossip *edge_cluster_gossip(const struct edge *e); /* NULL without a cluster. */
 /* Returns whether the search for peers has found none so far. */
 bool edge_cluster_found_no_peers(const struct edge *e);
 /* Returns this edge's position among the members of the cluster, or 0 without a cluster. */

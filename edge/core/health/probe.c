@@ -241,6 +241,7 @@ static struct str report(struct edge *e, struct str request, struct now now, str
     check_outages(e, node, notifier_outages(edge_notifier(e)), false, now, &f);
     check_labels(e, node, now, &f);
     check_other_sites(e, &f);
+    findings_add_blocked_udp(&f, CHECK_EDGES, node, edge_cluster_gossip(e));
     missing_receivers_findings(e, &f);
     check_spelling(edge_config(e), &f);
     probe_write_paths(e, request, now, w);

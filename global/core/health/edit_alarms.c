@@ -19,6 +19,8 @@
     "contacts, schedules and policies."
 #define UNSYNCHRONIZED_FIX "Start another global node, and check the cluster connection."
 #define UNSYNCHRONIZED_RULE "edits-not-synchronized"
+/* The other nodes of a new deployment can take minutes to start. */
+#define UNSYNCHRONIZED_ALARM_MS (10 * MS_PER_MIN)
 #define CONFLICT_RULE "edit-conflict"
 #define CONFLICT_FIX "Save the setting again, or reset it with \"tocsinctl edit reset\"."
 #define DESCRIBED_MAX 3
@@ -205,17 +207,18 @@ static bool has_unsynchronized_alarm(const struct global *g)
 int64_t edit_alarms_run(struct global *g, struct out *out)
 {
     struct edit_alarms *t = node_modules(g)->edit_alarms;
+    int64_t overdue_mono_ms = edits_overdue_mono_ms(g, UNSYNCHRONIZED_ALARM_MS);
 
     if (editing_is_on(&node_config(g)->editing) && node_now(g).mono_ms < edits_settled_mono_ms(g))
         return edits_settled_mono_ms(g);
     if (t->configs == 0 && edits_are_synchronized(g)) /* The alarm may be from before a restart. */
         t->is_overdue = has_unsynchronized_alarm(g);
-    if (t->is_overdue != edits_are_overdue(g)) {
+    if (t->is_overdue != (node_now(g).mono_ms >= overdue_mono_ms)) {
         t->is_overdue = !t->is_overdue;
         update_unsynchronized(g, t->is_overdue, out);
     }
     if (!edits_are_synchronized(g))
-        return TIME_NEVER;
+        return t->is_overdue ? TIME_NEVER : overdue_mono_ms;
     if (t->configs != node_context(g)->configs)
         review_conflicts(g, t, out);
     return lapsed_notices_run(g, &t->notices, out);

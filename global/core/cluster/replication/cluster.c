@@ -107,6 +107,11 @@ bool global_node_gone(const struct global *g, struct str node)
     return n != NULL && n->gone;
 }
 
+const struct gossip *global_cluster_gossip(const struct global *g)
+{
+    return node_modules(g)->cluster->base.gossip;
+}
+
 bool global_cluster_enabled(const struct global *g)
 {
     return node_modules(g)->cluster->base.gossip != NULL;

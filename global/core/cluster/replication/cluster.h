@@ -63,6 +63,7 @@ bool global_storage_is_failing(const struct global *g, struct str name);
 bool global_node_gone(const struct global *g, struct str node);
 /* Returns whether this node runs the cluster protocol. */
 bool global_cluster_enabled(const struct global *g);
+const struct gossip *global_cluster_gossip(const struct global *g); /* NULL without a cluster. */
 /* Returns whether a live node can be reached only through the edges. A suspected node does not
  * count, because the usual cause is overload, which more traffic would make worse. */
 bool global_cluster_is_partitioned(const struct global *g);

@@ -423,6 +423,7 @@ static void check_node(const struct global *g, size_t firing, struct findings *f
                          "The file " STR_FMT " was rejected on %s: " STR_FMT,
                          STR_ARG(c->files[i]->name), node, STR_ARG(c->files[i]->error));
     }
+    findings_add_blocked_udp(f, CHECK_NODES, node, global_cluster_gossip(g));
     node_events(g)->add_button_findings(g, f);
     safety_net_findings(g, f);
     edit_alarms_findings(g, f);

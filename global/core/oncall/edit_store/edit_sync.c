@@ -129,10 +129,14 @@ int64_t edits_settled_mono_ms(const struct global *g)
     return node_context(g)->started_mono_ms + (node_config(g)->nodes_n > 1 ? EDIT_SYNC_WAIT_MS : 0);
 }
 
-bool edits_are_overdue(const struct global *g)
+int64_t edits_overdue_mono_ms(const struct global *g, int64_t wait_ms)
 {
-    return !edits_are_synchronized(g) &&
-           node_now(g).mono_ms >= state(g)->enabled_mono_ms + EDIT_SYNC_WAIT_MS;
+    return edits_are_synchronized(g) ? TIME_NEVER : state(g)->enabled_mono_ms + wait_ms;
+}
+
+static bool edits_are_overdue(const struct global *g)
+{
+    return node_now(g).mono_ms >= edits_overdue_mono_ms(g, EDIT_SYNC_WAIT_MS);
 }
 
 /* A node on which a reload turns editing on may already have paging duty, so it does not wait. */

@@ -29,8 +29,8 @@ int64_t edit_sync_run(struct global *g, struct out *out);
 bool edits_are_synchronized(const struct global *g);
 /* Returns whether the node has just started without them, and must not page yet. */
 bool edits_are_awaited(const struct global *g);
-/* Returns whether the node has lacked them for EDIT_SYNC_WAIT_MS. */
-bool edits_are_overdue(const struct global *g);
+/* Returns when the node will have lacked them for `wait_ms`, or TIME_NEVER if it has them. */
+int64_t edits_overdue_mono_ms(const struct global *g, int64_t wait_ms);
 /* Returns when a node that has started will have received the changes that it missed. */
 int64_t edits_settled_mono_ms(const struct global *g);
 

@@ -1,5 +1,6 @@
 /* Tests gossip in clusters of many nodes, over a simulated network with delays, packet loss and
  * partitions. */
+#include "common/core/gossip/blocked_udp.h"
 #include "tests/lib/gossip_net.h"
 #include "tests/lib/test.h"
 
@@ -291,6 +292,10 @@ static void test_tcp_pings_keep_a_node_without_udp_alive(void **state)
     for (int i = 0; i < 3; i++)
         sent += net->v[i].only_tcp;
     assert_true(sent > 0);
+    assert_non_null(gossip_next_without_udp(net->v[0].g, &(size_t){0}));
+    net->v[3].drop_udp = false;
+    gossip_net_run(net, 10000);
+    assert_null(gossip_next_without_udp(net->v[0].g, &(size_t){0}));
     gossip_net_free(net);
 }
 

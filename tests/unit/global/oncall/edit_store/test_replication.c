@@ -187,6 +187,9 @@ static void a_restored_node_without_peers_pages_after_ten_seconds(void **state U
     grant_with_high(g1, fra_e1, UUID_A, 1);
     net_run(2 * MS_PER_S);
     assert_int_equal(delivered("/ann", "DiskFull"), 1);
+    net_run(9 * MS_PER_MIN);
+    assert_false(has_alarm(g1, "TocsinEditsNotSynchronized"));
+    net_run(MS_PER_MIN);
     assert_true(has_alarm(g1, "TocsinEditsNotSynchronized"));
     net_run(2 * MS_PER_MIN);
     assert_true(delivered("noc", "TocsinEditsNotSynchronized") > 0);
