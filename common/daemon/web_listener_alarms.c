@@ -1,6 +1,7 @@
 /* Reports problems with the web listener to the engine, which raises alarms for them. */
 #include "common/daemon/daemon_internal.h"
 
+#include "common/core/monitoring/expiry_bands.h"
 #include "common/io/sys/log_writer.h"
 
 #define LOG_COMPONENT "web"
@@ -82,7 +83,8 @@ void web_health_get(struct daemon *d, struct engine_health *ret)
 
     if (web_config_tls(d->web) != NULL)
         tls_server_info_get(web_config_tls(d->web), &tls);
-    ret->web_cert_ends_wall_ms = tls.cert_ends_wall_ms;
+    ret->web_cert_ends_wall_ms =
+        expiry_to_report(tls.cert_starts_wall_ms, tls.cert_ends_wall_ms, loop_now(d->loop).wall_ms);
     web_config_stats_get(d->web, &web);
     ret->authentication_removed = web.authentication_removed;
     if (sender != NULL)

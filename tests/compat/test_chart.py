@@ -405,7 +405,7 @@ def test_probes_and_scrapes_work_with_client_certificates_and_passwords(helm, tm
     monitor = {"enabled": True, f"{tier}TlsConfig": example["serviceMonitor"]["globalTlsConfig"],
                f"{tier}Auth": {field: {"name": "tocsin-scrape", "key": field} for field in ("username", "password")}}
     objects = objects_of(helm, tmp_path, {**HIERARCHY, key: {**HIERARCHY[key], **node, "replicas": 1}, "serviceMonitor": monitor})
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "45",
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
                     "-subj", "/CN=prometheus", "-addext", "subjectAltName=DNS:tocsin.example.org", "-keyout", "tls.key", "-out", "tls.crt"],
                    check=True, capture_output=True, cwd=tmp_path)
     data = {"tls.crt": read(tmp_path, "tls.crt"), "tls.key": read(tmp_path, "tls.key"), "ca.crt": read(tmp_path, "tls.crt"),

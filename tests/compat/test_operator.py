@@ -139,7 +139,7 @@ def root(tmp_path_factory):
 def certificate(tmp_path_factory):
     """As cert-manager writes it; its own authority."""
     folder = tmp_path_factory.mktemp("certificate")
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "45",
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
                     "-subj", "/CN=mesh", "-addext", "subjectAltName=DNS:mesh", "-keyout", folder / "tls.key", "-out", folder / "tls.crt"],
                    check=True, capture_output=True)
     files = {name: (folder / name).read_text() for name in ("tls.crt", "tls.key")}

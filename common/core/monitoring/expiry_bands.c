@@ -32,6 +32,15 @@ int64_t expiry_of_web_certificate(const struct engine_health *h)
     return ends_wall_ms == 0 || ends_wall_ms == h->cert_ends_wall_ms ? TIME_NEVER : ends_wall_ms;
 }
 
+int64_t expiry_to_report(int64_t starts_wall_ms, int64_t ends_wall_ms, int64_t wall_ms)
+{
+    int64_t left_ms = ends_wall_ms - wall_ms;
+
+    if (expiry_band_of(left_ms, EXPIRY_WEB) == NULL)
+        return ends_wall_ms;
+    return left_ms > (ends_wall_ms - starts_wall_ms) / 4 ? TIME_NEVER : ends_wall_ms;
+}
+
 enum expiry_kind expiry_kind_of(struct str what)
 {
     if (str_eq_c(what, "ca"))

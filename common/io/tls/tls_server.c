@@ -28,6 +28,7 @@ static void credentials_activate(struct tls_server *t, struct tls_credentials *s
     t->set = *set;
     t->info.generation++;
     t->info.client_auth = t->o.client_auth;
+    t->info.cert_starts_wall_ms = set->cert_starts_wall_ms;
     t->info.cert_ends_wall_ms = set->cert_ends_wall_ms;
     t->info.ca_ends_wall_ms = set->ca_ends_wall_ms;
     t->info.crl_ends_wall_ms = set->crl_ends_wall_ms;

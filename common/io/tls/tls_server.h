@@ -63,7 +63,7 @@ struct tls_server_options {
 
 struct tls_server_info { /* Times are wall clock times, or TIME_NEVER if not applicable. */
     uint64_t generation; /* Starts at 1 and increases whenever new credentials are activated. */
-    int64_t cert_ends_wall_ms;
+    int64_t cert_starts_wall_ms, cert_ends_wall_ms;
     int64_t ca_ends_wall_ms;  /* Earliest expiry of the client CAs. */
     int64_t crl_ends_wall_ms; /* Earliest nextUpdate of the CRLs. */
     uint64_t reloads, reloads_failed;

@@ -92,8 +92,8 @@ static int leaf_check(const struct tls_server_options *o, X509 *leaf, int64_t wa
     struct identity id;
 
     set->cert_ends_wall_ms = asn1_wall_ms(X509_get0_notAfter(leaf));
-    set->cert_valid_now =
-        asn1_wall_ms(X509_get0_notBefore(leaf)) <= wall_ms && wall_ms <= set->cert_ends_wall_ms;
+    set->cert_starts_wall_ms = asn1_wall_ms(X509_get0_notBefore(leaf));
+    set->cert_valid_now = set->cert_starts_wall_ms <= wall_ms && wall_ms <= set->cert_ends_wall_ms;
     if (o->trust_domain == NULL)
         return 0;
     if (identity_from_x509(leaf, str_from(o->trust_domain), &id, err) < 0)

@@ -12,7 +12,7 @@ struct tls_credentials {
     SSL_CTX *ctx;
     /* CAs and CRLs for verifying clients, owned by ctx. NULL if clients are not verified. */
     X509_STORE *clients;
-    int64_t cert_ends_wall_ms, ca_ends_wall_ms, crl_ends_wall_ms;
+    int64_t cert_starts_wall_ms, cert_ends_wall_ms, ca_ends_wall_ms, crl_ends_wall_ms;
     bool cert_valid_now;
 };
 

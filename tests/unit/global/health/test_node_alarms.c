@@ -1,4 +1,5 @@
 /* Tests a global node's alarms about its web certificate and about files that it cannot load. */
+#include "common/core/monitoring/expiry_bands.h"
 #include "tests/unit/global/cluster_pair.h"
 
 static void report_health(struct world *w, int64_t web_days, const char *load_error)
@@ -29,6 +30,17 @@ static void a_web_certificate_pages_only_if_its_renewal_is_overdue(void **state 
     world_clear(&w);
 }
 
+static void a_short_lived_certificate_is_reported_only_in_its_last_quarter(void **state UNUSED)
+{
+    const int64_t day = MS_PER_DAY;
+
+    assert_int_equal(expiry_to_report(0, day, 16 * MS_PER_H), TIME_NEVER);
+    assert_int_equal(expiry_to_report(0, day, 18 * MS_PER_H), day);
+    assert_int_equal(expiry_to_report(0, day, 2 * day), day);
+    for (int64_t now = 0; now < 45 * day; now += day)
+        assert_int_equal(expiry_to_report(0, 45 * day, now), 45 * day);
+}
+
 static void a_rejected_reload_opens_an_incident_after_ten_minutes(void **state UNUSED)
 {
     struct world w;
@@ -52,6 +64,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_web_certificate_pages_only_if_its_renewal_is_overdue),
+        cmocka_unit_test(a_short_lived_certificate_is_reported_only_in_its_last_quarter),
         cmocka_unit_test(a_rejected_reload_opens_an_incident_after_ten_minutes),
     };
 
