@@ -119,8 +119,7 @@ def follow_renewal_and_backup_guides(machine):
     """The machine has tocsin and systemd, and has not booted. It is the admin machine and every node, and has no network."""
     machine.install("--no-install-recommends", "openssh-server")
     machine.write("/etc/hosts", f"127.0.0.1 localhost {NODES}\n")
-    machine.run(f"install -d -m 700 {HOME}/.ssh; : >/etc/resolv.conf; mkdir /etc/systemd/system/tocsin-.service.d")
-    machine.write("/etc/systemd/system/tocsin-.service.d/test.conf", "[Unit]\nStartLimitIntervalSec=0\n")  # The test starts jobs rapidly.
+    machine.run(f"install -d -m 700 {HOME}/.ssh; : >/etc/resolv.conf")
     machine.boot()
     try:
         wait_for("systemd", PATIENCE_S, machine.is_up, every=1)

@@ -310,6 +310,18 @@ def test_a_global_tier_needs_no_edges_while_all_hosts_run_alertmanager(other, st
     assert (result["exit_status"], result["summary"]) == (status, ["The global tier has no edges.", f"{other}: Other."])
 
 
+@pytest.mark.parametrize(("state", "last_command"), [("activating", "restart"), ("inactive", "stop")])
+def test_a_failed_rollout_does_not_stop_a_node_that_was_trying_to_start(tmp_path: Path, state: str, last_command: str) -> None:
+    (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho "$1" >{tmp_path}/last; echo {state}; exit 3\n')
+    (tmp_path / "systemctl").chmod(0o755)
+    arguments = {"service": "tocsin-edge", "address": "", "bundle": base64.b64encode(b'{"token": "", "files": {}}').decode()}
+    program = "import tocsin_node as node; node.install = node.read = lambda _: None; node.Service.log = lambda *_: []; node.main()"
+    done = subprocess.run([MODULE_PYTHON, "-B", "-c", program], cwd=ANSIBLE / "roles/tocsin/library", check=False, capture_output=True,
+                          input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), text=True,
+                          env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    assert "The previous files were restored" in done.stdout and (tmp_path / "last").read_text().strip() == last_command
+
+
 def test_the_files_and_flags_of_a_running_service_are_read(tmp_path):
     """A shell that waits for input stands in for Alertmanager, and a script for systemctl."""
     config = f"templates: [own/*.tmpl, '{tmp_path}/far/*.tmpl']\nglobal: {{slack_api_url_file: {tmp_path}/etc/url}}\n"

@@ -57,7 +57,7 @@ def advance_to(hosts, day):
     for machine in hosts.machines.values():
         with open(machine.path(CLOCK["CLOCK_SHIFT_FILE"]), "r+b") as file:
             file.write(struct.pack("l", day * 86400))
-    on_services(hosts, "systemctl reset-failed; systemctl start tocsin-edge")
+    on_services(hosts, "systemctl start tocsin-edge")
     send_watchdog(hosts)
 
 

@@ -361,6 +361,32 @@ def traces(machine):
                        "! -path '/var/backups/*' ! -path /srv/tocsin").split()
 
 
+def install_examples(machine: Machine) -> None:
+    machine.run("cd /root; tocsinctl pki init --dir pki --trust-domain example.org; tocsinctl pki issue global g1 --dir pki\n"
+                "head -c 32 /dev/urandom | base64 >cluster.key; doc=/usr/share/doc\n"
+                "install -m 0640 -t /etc/tocsin $doc/tocsin-*/examples/*.yml pki/ca.pem pki/ca.crl pki/global.g1.* cluster.key")
+
+
+def test_the_nodes_start_when_their_address_appears_late(bare: str, new: str) -> None:
+    address, nodes = "10.77.0.9", "tocsin-edge tocsin-global"
+    m = tree("late", [bare], new, new, *nodes.split(), "tocsinctl", kind=Machine, more=["systemd-sysv", "dbus", "iproute2"])
+    install_examples(m)
+    m.write("/etc/default/tocsin-edge", f'ARGS="--web.systemd-socket --cluster.listen-address={address}:9094"\n')
+    m.write("/etc/default/tocsin-global", f'ARGS="{FEDERATION} --web.listen-address={address}:9193"\n')
+    m.run(f"cd /etc/systemd/system; mkdir tocsin-edge.socket.d; cat >tocsin-edge.socket.d/address.conf\n"
+          f"systemctl enable tocsin-edge.socket {nodes}", typed=f"[Socket]\nListenStream=\nListenStream={address}:9093\n")
+    m.boot()
+    try:
+        wait_for("systemd", PATIENCE_S, m.is_up, every=1)
+        restarts = f"systemctl show --value --property NRestarts {nodes}"
+        wait_for("20 failed starts", PATIENCE_S, lambda: min(map(int, m.run(restarts).split())) >= 20, every=2)
+        m.run(f"ip address add {address}/32 dev lo")
+        wait_for("both nodes", PATIENCE_S, lambda: m.run(f"systemctl is-active {nodes} || true").split() == ["active"] * 2, every=1)
+        m.run(f"tocsinctl --alertmanager.url=http://{address}:9093 alert query")
+    finally:
+        m.halt()
+
+
 def test_systemd_runs_the_units_as_they_ship(bare, new):
     """With all that they forbid the processes; the timers go and come with the packages."""
     ours = ["tocsin-edge", "tocsin-global", "tocsinctl"]
@@ -368,9 +394,7 @@ def test_systemd_runs_the_units_as_they_ship(bare, new):
     m.boot()
     try:
         wait_for("systemd", PATIENCE_S, m.is_up, every=1)
-        m.run("cd /root; tocsinctl pki init --dir pki --trust-domain example.org; tocsinctl pki issue global g1 --dir pki\n"
-              "head -c 32 /dev/urandom | base64 >cluster.key; doc=/usr/share/doc\n"
-              "install -m 0640 -t /etc/tocsin $doc/tocsin-*/examples/*.yml pki/ca.pem pki/ca.crl pki/global.g1.* cluster.key")
+        install_examples(m)
         for name, flags in (("tocsin-edge", "--cluster.listen-address="), ("tocsin-global", FEDERATION)):
             m.write(f"/etc/default/{name}", f'ARGS="{flags}"\n')
             m.run(f"systemctl enable --now {name}")

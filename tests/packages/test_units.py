@@ -1,4 +1,4 @@
-"""Checks that `systemd-analyze security` rates each shipped service as well confined. sandboxes.py tests them under real systemd."""
+"""Checks that the shipped units are well confined and never give up. test_packages.py tests them under real systemd."""
 import os
 import shutil
 import subprocess
@@ -40,6 +40,18 @@ def assert_confined(root, service):
 @pytest.mark.parametrize("service", SERVICES)
 def test_each_service_is_confined(root, service):
     assert_confined(root, service)
+
+
+@pytest.mark.parametrize("service", SERVICES)
+def test_each_service_keeps_trying_to_start(service: str) -> None:
+    unit, _, settings = SERVICES[service].read_text().partition("\n[Service]\n")
+    assert "StartLimitIntervalSec=0" in unit.splitlines()
+    assert "Restart=always" in settings.splitlines() or SERVICES[service].with_suffix(".timer").exists()
+
+
+@pytest.mark.parametrize("socket", sorted(DEPLOY.rglob("*.socket")), ids=lambda path: path.name)
+def test_each_socket_outlasts_a_missing_address_and_a_failing_service(socket: Path) -> None:
+    assert {"FreeBind=yes", "TriggerLimitIntervalSec=0"} <= set(socket.read_text().splitlines())
 
 
 def test_renewal_is_confined_with_the_generated_drop_in(root, tmp_path):

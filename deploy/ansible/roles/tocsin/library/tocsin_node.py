@@ -98,6 +98,10 @@ class Service:
     def systemctl(self, command: str) -> bool:
         return systemctl(command, self.name)
 
+    def is_starting(self) -> bool:
+        """Also returns True while systemd waits to restart a node that has failed to start."""
+        return subprocess.run(["systemctl", "is-active", self.name], capture_output=True, check=False).stdout.strip() == b"activating"
+
     def flag(self, name: str) -> str:
         text = re.sub(r"(?m)^\s*[#;].*", "", (read(Path("/etc/default", self.name)) or b"").decode(errors="replace"))
         return ["", *re.findall(rf"""--{re.escape(name)}[= ]["']*([^\s"'\\]*)""", text)][-1]
@@ -162,7 +166,6 @@ class Service:
     def apply(self, command: str, is_joining: bool) -> None:
         """A node that was not running may be waiting for peers that the rollout has not reached, so it need not become ready."""
         since = time.time()
-        self.systemctl("reset-failed")
         if self.is_locked():  # The result of a reload cannot be read, but a restart fails if the files are invalid.
             command = "restart"
         if not self.systemctl(command):
@@ -242,7 +245,7 @@ def update(module: AnsibleModule) -> list[str]:
                if read(path) != content or applied.get(str(path)) != hashes.get(str(path))}
     changes += [f"{'remove' if content is None else 'write'} {path}" for path, content in changed.items()]
 
-    was_running = service.systemctl("is-active")
+    was_starting, was_running = service.is_starting(), service.systemctl("is-active")
     if not was_running:
         command = "" if certificates_only else "restart"
     elif Path("/etc/default", service.name) in changed:
@@ -264,7 +267,7 @@ def update(module: AnsibleModule) -> list[str]:
             service.apply(command, is_joining=not was_running)
     except (Failure, OSError, KeyError) as error:
         log = service.log(since)
-        outcome = restore(service, previous, command, was_running)
+        outcome = restore(service, previous, command, was_running, was_starting)
         module.fail_json(msg=[f"{service.name} could not apply the change: {error}.", *log, outcome])
     if changed:
         install({MANIFEST: json.dumps(hashes, indent=1).encode()})
@@ -275,9 +278,12 @@ def update(module: AnsibleModule) -> list[str]:
     return changes
 
 
-def restore(service: Service, previous: Files, command: str, was_running: bool) -> str:
+def restore(service: Service, previous: Files, command: str, was_running: bool, was_starting: bool) -> str:
     try:
         install({path: content for path, content in previous.items() if read(path) != content})
+        if was_starting and not was_running:
+            service.systemctl("restart")
+            return "The previous files were restored, and systemd keeps trying to start the node."
         if not was_running:
             service.systemctl("stop")
             return "The previous files were restored, and the node is still stopped."
