@@ -174,7 +174,8 @@ class Host(Tree):
         self.write("/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{address} {n}\n" for n, address in names.items()))
 
     def command(self, script):
-        return ["ip", "netns", "exec", self.net.namespace(self.name), *super().command(script)]
+        """All commands share one mount namespace, so that the links in /proc lead to the same paths."""
+        return ["nsenter", f"--net={netns.FOLDER}/{self.net.namespace(self.name)}", *super().command(script)]
 
     def log(self, unit):
         return self.read(f"/var/log/units/{unit}.service.log.now")

@@ -262,7 +262,8 @@ def test_running_files_and_flags_are_adopted(tmp_path):
     assert status != 0 and "different versions of own/a.tmpl" in output and not (config / "sites").exists()
 
     own = ["--web.external-url=https://alerts.example.org/am", "--cluster.listen-address=:7000", "--cluster.peer=old.example.org:9094"]
-    status, output = take_over(tmp_path, {e1: running([*own, f"--cluster.peer={e2}:9094"]), e2: running(["--cluster.listen-address="])})
+    status, output = take_over(tmp_path, {e1: running([*own, f"--cluster.peer={e2}:9094"]),
+                                          e2: running(["--cluster.listen-address=", r"--web.cors.origin=https://a\.org"])})
     assert status == 0 and "not defined" not in output and (config / "flags" / e1).read_text().split() == own
     assert bundle(tmp_path, e2)["/etc/tocsin/alertmanager.yml"].decode() == ADOPTED
     assert "/etc/tocsin/own/a.tmpl" in bundle(tmp_path, e2).keys() - bundle(tmp_path, "e1.ams1.example.org").keys()
@@ -270,6 +271,7 @@ def test_running_files_and_flags_are_adopted(tmp_path):
     assert first == ["--federation.config=/etc/tocsin/federation.yml", "--cluster.peer-name=e1", f"--cluster.peer={e1}:7000",
                      f"--cluster.peer={e2}:9094", *own]
     assert f"--cluster.peer={e1}:7000" in second and "--cluster.listen-address=" not in second
+    assert r"--web.cors.origin=https://a\\\\.org" in second
 
     replace(config / "sites/fra1/alertmanager.yml", "receiver: chat", "receiver: chat, group_wait: 1s")
     status, output = take_over(tmp_path, {e2: running([])})

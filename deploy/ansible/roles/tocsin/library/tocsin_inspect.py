@@ -3,8 +3,6 @@ must work with Python 3.9."""
 from __future__ import annotations
 
 import base64
-import re
-import shlex
 import subprocess
 import tempfile
 from pathlib import Path
@@ -25,19 +23,6 @@ def systemctl(*arguments: str) -> bool:
     return subprocess.run(["systemctl", *arguments], capture_output=True, check=False).returncode == 0
 
 
-def read_flags(path: Path) -> list[str]:
-    """Reads ARGS as systemd does, and joins each flag with its value."""
-    text = re.sub(r"(?m)^\s*[#;].*\n?", "", path.read_text() if path.exists() else "").replace("\\\n", "")
-    values = re.findall(r"""(?m)^\s*ARGS=("(?:[^"\\]|\\.)*"|'[^']*'|.*)""", text)
-    flags: list[str] = []
-    for word in shlex.split(" ".join(shlex.split(values[-1]))) if values else []:
-        if word.startswith("-") or not flags:
-            flags.append(word)
-        else:
-            flags[-1] += f"={word}"
-    return flags
-
-
 def copy(script: str) -> dict[str, Any]:
     with tempfile.TemporaryDirectory() as directory:
         done = subprocess.run(["sh", "-c", script, "tocsin-takeover", "--copy-to", directory], capture_output=True, text=True, check=False)
@@ -45,10 +30,7 @@ def copy(script: str) -> dict[str, Any]:
             return {"problem": done.stderr.strip()}
         root = Path(directory, "files")
         files = {str(path.relative_to(root)): base64.b64encode(path.read_bytes()).decode() for path in root.rglob("*") if path.is_file()}
-        try:
-            return {"files": files, "flags": read_flags(Path(directory, "flags"))}
-        except ValueError as error:
-            return {"problem": f"cannot read the flags: {error}"}
+        return {"files": files, "flags": Path(directory, "flags").read_text().splitlines()}
 
 
 def inspect(script: str, takeover: bool, overwrite: bool) -> dict[str, Any]:

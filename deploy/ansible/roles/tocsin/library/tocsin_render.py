@@ -456,7 +456,9 @@ class Deployment:
         else:
             flags += ["--federation.config=/etc/tocsin/federation.yml", f"--cluster.peer-name={node.name}"]
         peers = sorted(peer_flag(peer) for peer in self.peers(node))
-        adopted = [flag for flag in node.adopted_flags if "web.yml" not in files or not flag.startswith("--web.config.file=")]
+        # systemd removes one level of backslashes from the file, and another from $ARGS.
+        adopted = [flag.replace("\\", "\\\\") for flag in node.adopted_flags
+                   if "web.yml" not in files or not flag.startswith("--web.config.file=")]
         if len(peers) > 1 or any(flag.startswith("--cluster.peer=") for flag in adopted):
             flags = override(flags + peers, adopted)
         else:
@@ -493,8 +495,8 @@ def check_running(node: Node, found: dict[str, Any], nodes: list[Node]) -> None:
         raise Invalid(f"{node.host}: {found['problem']}")
     for name in sorted(found["files"].keys() & RESERVED):
         raise Invalid(f"{node.host}: the configuration refers to a file named {name}, which tocsin needs for itself; rename it on the host")
-    if any(re.search(r"\s", flag) for flag in found["flags"]):
-        raise Invalid(f"{node.host}: a flag contains a space, which the role does not support; change the flag on the host")
+    if any(re.search(r"[\s\"']", flag) for flag in found["flags"]):
+        raise Invalid(f"{node.host}: a flag contains a space or a quote, which the role does not support; change the flag on the host")
     peers = {flag.partition("=")[2].rsplit(":", 1)[0] for flag in found["flags"] if flag.startswith("--cluster.peer=")}
     for other in nodes:
         if other.cluster != node.cluster and peers & {other.host, other.address}:
