@@ -34,3 +34,6 @@ foreach(unit IN ITEMS tocsin-edge.service tocsin-edge.socket tocsin-global.servi
         file(WRITE \"${CMAKE_CURRENT_BINARY_DIR}/${unit}\" \"\${unit}\")
         file(INSTALL \"${CMAKE_CURRENT_BINARY_DIR}/${unit}\" DESTINATION \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system\")")
 endforeach()
+foreach(service IN ITEMS alertmanager prometheus-alertmanager)
+    install(FILES systemd/replaced-alertmanager.conf DESTINATION lib/systemd/system/${service}.service.d RENAME tocsin-edge.conf)
+endforeach()

@@ -125,7 +125,8 @@ class Machine(Tree):
     def boot(self, network=None):
         """network is the path of a network namespace to join."""
         for path in ("dev/pts", "dev", "sys", "proc"):  # it mounts its own
-            subprocess.run(["umount", self.path(path)], check=True)
+            if os.path.ismount(self.path(path)):
+                subprocess.run(["umount", self.path(path)], check=True)
         name = f"tocsin-{os.getpid()}-{os.path.basename(os.path.dirname(self.root))}"
         self.cgroups = [os.path.join(parent, name) for parent in systemd_cgroups()]
         for cgroup in self.cgroups:  # Machines that shared a cgroup would stop each other's services.

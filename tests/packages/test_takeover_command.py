@@ -196,3 +196,26 @@ def test_settings_that_cannot_be_carried_over_are_refused(host: Tree) -> None:
     start(host)
     assert {"/srv/private/ca.pem", "/srv/private/a.tmpl", "/etc/prometheus/lost"} <= set(failed_takeover(host).splitlines())
     assert host.run("ls -A /etc/tocsin") == ""
+
+
+@pytest.mark.parametrize("service", [AM, "alertmanager"])
+def test_alertmanager_cannot_start_until_the_switch_back(host: Tree, net: netns.Net, service: str) -> None:
+    unit = {f"/etc/systemd/system/{service}.service": f"[Service]\nUser=prometheus\nRestart=always\nExecStart=/usr/bin/{AM} "
+                                                      "--cluster.listen-address=\n[Install]\nWantedBy=multi-user.target\n"}
+    put(host, unit)
+    start(host, service)
+    host.run("tocsin-takeover --yes; systemctl stop tocsin-edge")
+
+    host.run(f"rm -rf /etc/systemd/system/{service}.service*")  # Configuration management restores its own files.
+    put(host, unit)
+    host.run(f"systemctl daemon-reload; systemctl enable {service}")
+    assert "Assertion failed" in host.run(f"! systemctl start {service}") and running(host) == []
+    if isinstance(host, Machine):
+        drop_in(host, "tocsin-edge", f"[Unit]\nAfter={service}.service")
+        host.halt()
+        boot(host, net)
+        assert running(host) == ["tocsin-edge"]
+
+    host.run("tocsin-takeover --back --yes")
+    wait_until_listening(host)
+    assert running(host) == [service]
