@@ -219,3 +219,46 @@ def test_alertmanager_cannot_start_until_the_switch_back(host: Tree, net: netns.
     host.run("tocsin-takeover --back --yes")
     wait_until_listening(host)
     assert running(host) == [service]
+
+
+def test_a_file_that_alertmanager_has_not_loaded_is_refused(host: Tree) -> None:
+    start(host)
+    host.write("/etc/prometheus/alertmanager.yml", CONFIG.format(f"url: {PAGER}/draft"))
+    assert "differs from /etc/prometheus/alertmanager.yml" in failed_takeover(host)
+
+
+def test_with_a_login_the_file_must_be_older_than_the_process(host: Tree) -> None:
+    host.write("/etc/prometheus/web.yml", "basic_auth_users:\n  ops: " + host.run("echo x | tocsinctl hash-password"))
+    host.write(f"/etc/default/{AM}", 'ARGS="--cluster.listen-address= --web.config.file=/etc/prometheus/web.yml"\n')
+    start(host)
+    latest_start = int(host.run("date +%s")) + 1
+    touch = "cd /etc/prometheus; touch alertmanager.yml; stat -c %Z alertmanager.yml"
+    wait_for("a later timestamp", PATIENCE_S, lambda: int(host.run(touch)) > latest_start)
+    assert f"restart {AM}" in failed_takeover(host)
+    start(host)
+    host.run("tocsin-takeover --yes")
+
+
+def test_alertmanager_returns_if_the_edge_runs_with_other_settings(host: Tree) -> None:
+    start(host)
+    put(host, {"/srv/other.yml": CONFIG.format(f"url: {PAGER}/other")})
+    drop_in(host, "tocsin-edge", "ExecStart=\nExecStart=/usr/bin/tocsin-edge --config.file=/srv/other.yml "
+                                 "--storage.path=/var/lib/tocsin-edge $ARGS")
+    assert "--config.file" in failed_takeover(host).splitlines()
+
+
+def test_alertmanager_returns_if_the_edge_names_a_file_that_was_not_copied(host: Tree) -> None:
+    put(host, {"/etc/prometheus/own/a.tmpl": "",
+               "/etc/prometheus/alertmanager.yml": "templates:\n- >-\n  own/*.tmpl\n" + CONFIG.format(f"url: {PAGER}")})
+    start(host)
+    assert "/etc/tocsin/own/a.tmpl" in failed_takeover(host).splitlines()
+
+
+def test_alertmanager_returns_if_the_sandbox_hides_a_secret(host: Tree) -> None:
+    if not isinstance(host, Machine):
+        pytest.skip("only systemd has the sandbox")
+    config = CONFIG.format(f"{{url: '{PAGER}', http_config: {{bearer_token_file: /home/ops/token}}}}")
+    put(host, {"/home/ops/token": "s3cret", "/etc/prometheus/alertmanager.yml": config})
+    start(host)
+    output = failed_takeover(host)
+    assert "/home/ops/token" in output.splitlines() and f"{AM} was started again" in output
