@@ -48,7 +48,7 @@ struct settings {
     int64_t retention_ms, maintenance_ms, gc_ms, alerts_max, alertname_limit;
     int64_t silences_max, silence_bytes_max, dispatch_maintenance_ms, start_delay_ms;
     double memory_ratio;
-    int64_t memory_refresh_ms;
+    int64_t ignored; /* Receives the numbers and durations of the flags that have no effect. */
     bool share_inhibitions, keep_muted_resolved, log_silences, auto_memory;
     bool record_events;
     bool alert_names, receiver_names, group_keys; /* whether metrics carry these as labels */
@@ -408,6 +408,9 @@ static int read_feature(struct settings *s, struct str word)
             return 0;
         }
     }
+    /* This feature only changes what Alertmanager records in its own notification log. */
+    if (str_eq_c(word, "muted-alerts-in-nflog"))
+        return 0;
     if (mode != MATCHER_CLASSIC && !str_eq_c(word, "utf8-strict-mode"))
         return usage_error("unknown option '" STR_FMT "' for --enable-feature", STR_ARG(word));
     if (s->matchers != MATCHER_FALLBACK && s->matchers != mode)
@@ -460,6 +463,8 @@ static int check_flags(struct settings *s)
 
 /* Static, because the option table below points into it. */
 static struct settings settings;
+
+#define NO_EFFECT "Accepted for compatibility with Alertmanager. Has no effect."
 
 static const struct option_row rows[] = {
     {"config.file", OPTION_TEXT, &settings.config_file, "alertmanager.yml",
@@ -516,12 +521,17 @@ static const struct option_row rows[] = {
      "removed immediately."},
     {"dispatch.start-delay", OPTION_DURATION, &settings.start_delay_ms, "0s",
      "Time to wait after startup before sending the first notification."},
-    {"auto-gomemlimit", OPTION_BOOL, &settings.auto_memory, NULL,
-     "Accepted for compatibility with Alertmanager. Has no effect."},
-    {"auto-gomemlimit.refresh-interval", OPTION_DURATION, &settings.memory_refresh_ms, "0s",
-     "Accepted for compatibility with Alertmanager. Has no effect."},
-    {"auto-gomemlimit.ratio", OPTION_FLOAT, &settings.memory_ratio, "0.9",
-     "Accepted for compatibility with Alertmanager. Has no effect."},
+    {"auto-gomemlimit", OPTION_BOOL, &settings.auto_memory, NULL, NO_EFFECT},
+    {"auto-gomemlimit.refresh-interval", OPTION_DURATION, &settings.ignored, "0s", NO_EFFECT},
+    {"auto-gomemlimit.ratio", OPTION_FLOAT, &settings.memory_ratio, "0.9", NO_EFFECT},
+    {"api.connect.unary-concurrency", OPTION_NUMBER, &settings.ignored, "0", NO_EFFECT},
+    {"api.connect.stream-concurrency", OPTION_NUMBER, &settings.ignored, "0", NO_EFFECT},
+    {"api.connect.unary-timeout", OPTION_DURATION, &settings.ignored, "0s", NO_EFFECT},
+    {"api.connect.stream-idle-timeout", OPTION_DURATION, &settings.ignored, "0s", NO_EFFECT},
+    {"api.connect.stream-lifetime", OPTION_DURATION, &settings.ignored, "0s", NO_EFFECT},
+    {"api.connect.read-max-bytes", OPTION_NUMBER, &settings.ignored, "0", NO_EFFECT},
+    {"api.connect.send-max-bytes", OPTION_NUMBER, &settings.ignored, "0", NO_EFFECT},
+    {"api.connect.max-request-body-bytes", OPTION_NUMBER, &settings.ignored, "0", NO_EFFECT},
     CLUSTER_OPTIONS(
         &settings.cluster, "0.0.0.0:9094", "a random name generated at startup",
         "Time to wait for each preceding peer to send a notification before this edge sends it.",
@@ -533,7 +543,7 @@ static const struct option_row rows[] = {
     {"enable-feature", OPTION_TEXT, &settings.features, "",
      "Comma-separated list of features to enable. Valid options: alert-names-in-metrics, "
      "receiver-name-in-metrics, group-key-in-metrics, classic-mode, utf8-strict-mode, "
-     "auto-gomemlimit, event-recorder."},
+     "auto-gomemlimit, event-recorder, muted-alerts-in-nflog."},
 };
 
 int main(int argc, char **argv)

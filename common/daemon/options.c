@@ -1,5 +1,7 @@
 #include "common/daemon/options.h"
 
+#include "common/base/ascii_and_encodings.h"
+#include "common/base/buf.h"
 #include "common/base/text/float_text.h"
 #include "common/base/text/search.h"
 #include "common/base/text/time_text.h"
@@ -10,14 +12,72 @@
 #include <stdckdint.h>
 #include <stdio.h>
 
+/* Parses one number with its unit from the front of *rest. */
+static bool take_duration(struct str *rest, int64_t *ret_ms)
+{
+    struct buf in_hours CLEARED = BUF_EMPTY;
+    size_t digits = 0, end;
+    struct str part, unit;
+
+    while (digits < rest->n && (ascii_is_digit(rest->p[digits]) || rest->p[digits] == '.'))
+        digits++;
+    end = digits;
+    while (end < rest->n && !ascii_is_digit(rest->p[end]) && rest->p[end] != '.')
+        end++;
+    part = str_sub(*rest, 0, end);
+    unit = str_sub(part, digits, end);
+    *rest = str_sub(*rest, end, rest->n);
+    if (!STR_IS_ONE_OF(unit, "d", "w"))
+        return go_duration_parse(part, ret_ms, NULL) == 0;
+    buf_add_str(&in_hours, str_sub(part, 0, digits));
+    buf_add_char(&in_hours, 'h');
+    return go_duration_parse(buf_str(&in_hours), ret_ms, NULL) == 0 &&
+           !ckd_mul(ret_ms, *ret_ms, str_eq_c(unit, "d") ? 24 : 7 * 24);
+}
+
+/* Alertmanager's flags accept Go durations with the additional units d and w, such as 1.5d. */
+static int flag_duration_parse(struct str s, int64_t *ret_ms, struct err *err)
+{
+    const int64_t max_ms = INT64_MAX / 1'000'000; /* Go counts nanoseconds. */
+    struct str rest = s;
+    bool negative = str_consume(&rest, '-');
+    int64_t total_ms = 0, ms;
+
+    if (go_duration_parse(s, ret_ms, NULL) == 0)
+        return 0;
+    if (!negative)
+        (void)str_consume(&rest, '+');
+    do {
+        if (!take_duration(&rest, &ms) || ckd_add(&total_ms, total_ms, ms) || total_ms > max_ms)
+            return err_set(err, -EINVAL,
+                           "expected a duration such as 30s, 1h30m or 7d but got '" STR_FMT "'",
+                           STR_ARG(s));
+    } while (rest.n > 0);
+    *ret_ms = negative ? -total_ms : total_ms;
+    return 0;
+}
+
 static int seconds_parse(struct str s, int64_t *ret_ms, struct err *err)
 {
     int64_t n;
 
     if (!str_to_i64(s, &n) || ckd_mul(&n, n, 1000))
-        return go_duration_parse(s, ret_ms, err);
+        return flag_duration_parse(s, ret_ms, err);
     *ret_ms = n;
     return 0;
+}
+
+/* Alertmanager also accepts an exponent. Helm writes large integers that way, such as 1e+06. */
+static bool number_parse(struct str s, int64_t *ret)
+{
+    double real;
+
+    if (str_to_i64(s, ret))
+        return true;
+    if (!float_parse(s, &real) || !(real > -0x1p63 && real < 0x1p63))
+        return false;
+    *ret = (int64_t)real;
+    return (double)*ret == real;
 }
 
 static int set_value(const struct option_row *row, const char *text, struct err *err)
@@ -37,7 +97,7 @@ static int set_value(const struct option_row *row, const char *text, struct err 
             return err_set(err, -EINVAL, "expected true or false but got '%s'", text);
         return 0;
     case OPTION_NUMBER:
-        if (!str_to_i64(s, (int64_t *)row->value))
+        if (!number_parse(s, (int64_t *)row->value))
             return err_set(err, -EINVAL, "expected an integer but got '%s'", text);
         return 0;
     case OPTION_FLOAT:
@@ -45,7 +105,7 @@ static int set_value(const struct option_row *row, const char *text, struct err 
             return err_set(err, -EINVAL, "expected a number but got '%s'", text);
         return 0;
     case OPTION_DURATION:
-        return go_duration_parse(s, (int64_t *)row->value, err);
+        return flag_duration_parse(s, (int64_t *)row->value, err);
     case OPTION_SECONDS:
         return seconds_parse(s, (int64_t *)row->value, err);
     case OPTION_SIZE:

@@ -261,6 +261,8 @@ def test_running_files_and_flags_are_adopted(tmp_path):
     status, output = take_over(tmp_path, {e1: running([]), e2: running([], **{"own/a.tmpl": ""})})
     assert status != 0 and "different versions of own/a.tmpl" in output and not (config / "sites").exists()
 
+    (config / "flags").mkdir()
+    (config / "flags" / e1).write_text("--from-a-failed-attempt\n")
     own = ["--web.external-url=https://alerts.example.org/am", "--cluster.listen-address=:7000", "--cluster.peer=old.example.org:9094"]
     status, output = take_over(tmp_path, {e1: running([*own, f"--cluster.peer={e2}:9094"]),
                                           e2: running(["--cluster.listen-address=", r"--web.cors.origin=https://a\.org"])})
@@ -330,7 +332,8 @@ def test_the_files_and_flags_of_a_running_service_are_read(tmp_path):
     for name, text in {"etc/am.yml": config, "etc/own/a.tmpl": "a", "etc/url": "url", "etc/unrelated": "", "far/b.tmpl": "b"}.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
-    flags = ["--data.retention", "200h", f"--config.file={tmp_path}/etc/am.yml", "--storage.path", "/data", "--log.level=warn"]
+    flags = ["--data.retention", "200h", f"--config.file={tmp_path}/etc/am.yml", "--storage.path", "/data", "--log.level=warn",
+             "--web.external-url=http://localhost:9093/"]
     with subprocess.Popen(["alertmanager", "-s", "--", *flags], executable="sh", stdin=subprocess.PIPE) as service:
         (tmp_path / "systemctl").write_text(f'#!/bin/sh\ncase $* in show*) echo {service.pid} ;; *" alertmanager") ;; *) exit 3 ;; esac\n')
         (tmp_path / "systemctl").chmod(0o755)

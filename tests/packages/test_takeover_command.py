@@ -262,3 +262,27 @@ def test_alertmanager_returns_if_the_sandbox_hides_a_secret(host: Tree) -> None:
     start(host)
     output = failed_takeover(host)
     assert "/home/ops/token" in output.splitlines() and f"{AM} was started again" in output
+
+
+def test_each_attempt_reads_the_flags_again_and_keeps_those_of_the_edge(host: Tree) -> None:
+    def restart_with(flags: str) -> None:
+        host.write(f"/etc/default/{AM}", f'ARGS="--cluster.listen-address= {flags}"\n')
+        start(host)
+
+    def copied() -> list[str]:
+        return [flag for flag in edge_process(host, "cmdline") if flag.startswith(("--data.", "--log.", "--history.", "--web.ext"))]
+
+    host.write("/etc/default/tocsin-edge", 'OTHER=1\nARGS="--history.retention 1h \\\n  --data.retention=1h"\n')
+    restart_with("--data.retention=2h --log.format=json")
+    drop_in(host, "tocsin-edge", "ExecStart=\nExecStart=/bin/false")
+    failed_takeover(host)
+    drop_in(host, "tocsin-edge", "")
+
+    restart_with("--data.retention=3h --log.level=debug --web.external-url=http://localhost:9093/")
+    host.run("tocsin-takeover --yes")
+    assert copied() == ["--data.retention=3h", "--log.level=debug", "--history.retention=1h"] and "OTHER=1" in edge_process(host, "environ")
+
+    host.run("tocsin-takeover --back --yes")
+    restart_with("--web.external-url=http://127.0.0.1:9093/am")
+    host.run("tocsin-takeover --yes")
+    assert copied() == [f"--web.external-url=http://{host.run('uname -n').strip()}:9093/am", "--history.retention=1h"]

@@ -58,7 +58,8 @@ int am_features(const char *text, enum matcher_mode *ret, struct err *err)
         else if (str_eq_c(word, "utf8-strict-mode"))
             utf8 = true;
         else if (!STR_IS_ONE_OF(word, "alert-names-in-metrics", "receiver-name-in-metrics",
-                                "group-key-in-metrics", "auto-gomemlimit", "event-recorder"))
+                                "group-key-in-metrics", "auto-gomemlimit", "event-recorder",
+                                "muted-alerts-in-nflog"))
             return err_set(err, -EINVAL, "unknown option '" STR_FMT "' for --enable-feature",
                            STR_ARG(word));
     }

@@ -55,6 +55,15 @@ def test_the_memory_flags_are_accepted(edge: Start) -> None:
     edge("--auto-gomemlimit", "--auto-gomemlimit.refresh-interval=1m", "--enable-feature=auto-gomemlimit")
 
 
+def test_the_connect_flags_every_feature_and_durations_in_days_are_accepted(edge: Start, tmp_path: Path) -> None:
+    features = ("--enable-feature=alert-names-in-metrics,receiver-name-in-metrics,group-key-in-metrics,classic-mode,auto-gomemlimit,"
+                "event-recorder,muted-alerts-in-nflog")
+    connect = ["unary-concurrency=8", "stream-concurrency=8", "unary-timeout=-1s", "stream-idle-timeout=1m", "stream-lifetime=1d",
+               "read-max-bytes=4096", "send-max-bytes=4096", "max-request-body-bytes=4096"]
+    edge(features, "--data.retention=1w2d", *(f"--api.connect.{flag}" for flag in connect))
+    output(PROGRAMS / "tocsinctl", "check-config", features, tmp_path / "am.yml")
+
+
 def test_only_the_listed_origins_can_read_and_write(edge: Start) -> None:
     e = edge("--web.cors.origin=", r"--web.cors.origin=https://karma\.example\.org")
     for origin, allowed in ("https://karma.example.org", True), ("https://karma.example.org.test", False):

@@ -71,7 +71,8 @@ static void values_are_accepted_in_every_syntax(void **state)
     assert_int_equal(v.number, 7);
     assert_int_equal(v.duration_ms, -5000);
     v = (struct values){0};
-    assert_int_equal(PARSE(&v, "--a.timeout=30"), OPTIONS_RUN);
+    assert_int_equal(PARSE(&v, "--a.timeout=30", "--a.number=1e+06"), OPTIONS_RUN);
+    assert_int_equal(v.number, 1'000'000);
     assert_int_equal(v.seconds_ms, 30000);
     v = (struct values){0};
     assert_int_equal(PARSE(&v, "--a.timeout=1500ms"), OPTIONS_RUN);
@@ -79,6 +80,24 @@ static void values_are_accepted_in_every_syntax(void **state)
     v = (struct values){.flag = true};
     assert_int_equal(PARSE(&v, "--no-a.flag"), OPTIONS_RUN);
     assert_false(v.flag);
+}
+
+static void durations_accept_days_and_weeks(void **state)
+{
+    static const struct {
+        const char *text;
+        int64_t hours;
+    } cases[] = {{"7d", 168}, {"1.5d", 36}, {"2w1d120m", 362}, {"1h1d", 25}, {"-1d", -24}};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct values v = {0};
+
+        assert_int_equal(PARSE(&v, "--a.duration", cases[i].text, "--a.timeout", cases[i].text),
+                         OPTIONS_RUN);
+        assert_int_equal(v.duration_ms, cases[i].hours * 3600 * MS_PER_S);
+        assert_int_equal(v.seconds_ms, v.duration_ms);
+    }
 }
 
 static void invalid_arguments_are_rejected(void **state)
@@ -90,9 +109,15 @@ static void invalid_arguments_are_rejected(void **state)
         {"--a.text"},
         {"--no-a.text"},
         {"--a.number=1x"},
+        {"--a.number=0.5"},
+        {"--a.number=1e19"},
         {"--a.duration=5"},
-        {"--a.duration=5d"},
-        {"--a.timeout=5d"},
+        {"--a.duration=5y"},
+        {"--a.duration=d"},
+        {"--a.duration=1d5"},
+        {"--a.duration="},
+        {"--a.duration=20000w"},
+        {"--a.timeout=5y"},
         {"--a.timeout=9223372036854775807"},
         {"--a.real=x"},
         {"--a.size=1k"},
@@ -202,6 +227,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_are_accepted_in_every_syntax),
+        cmocka_unit_test(durations_accept_days_and_weeks),
         cmocka_unit_test(invalid_arguments_are_rejected),
         cmocka_unit_test(cluster_node_determines_its_name_and_address),
         cmocka_unit_test(tcp_timeout_also_applies_to_sending_a_response),

@@ -520,11 +520,11 @@ def adopt(config: Path, nodes: list[Node], running: dict[str, Any], decrypted: F
         if different and not overwrite:
             raise Invalid(f"{node.host} and {source} have different versions of {', '.join(different)}, but all edges of a site need the "
                           f"same files; make them equal, or add -e tocsin_overwrite=true to use those of {source}")
-        if not (config / "flags" / node.host).exists():
-            node.adopted_flags = running[node.host]["flags"]
-    for node in (node for node in nodes if node.adopted_flags):
+        node.adopted_flags = running[node.host]["flags"]
+    for node in (node for node in nodes if node.host in running):
         generated = {"--cluster.listen-address=", *(peer_flag(peer) for peer in nodes if peer.cluster == node.cluster)}
-        if flags := [flag for flag in node.adopted_flags if flag not in generated]:
+        flags, path = [flag for flag in node.adopted_flags if flag not in generated], config / "flags" / node.host
+        if flags != (read(path, decrypted).decode().split() if path.exists() else []):  # They can have changed since a failed attempt.
             saved[f"flags/{node.host}"] = "".join(f"{flag}\n" for flag in flags).encode()
             notes.append(f"Copied the flags of {node.host} to config/flags.")
     for name in sorted(saved, key=lambda name: name.endswith("/alertmanager.yml")):  # That file marks a complete copy.
