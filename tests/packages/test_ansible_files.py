@@ -107,6 +107,61 @@ def test_one_variable_makes_a_site_a_hub(tmp_path):
     assert status != 0 and "set the same value for all edges of fra1" in output
 
 
+@pytest.mark.long
+def test_names_groups_and_lists_are_read_as_tocsin_reads_them(tmp_path: Path) -> None:
+    config, rendered = tmp_path / "config", tmp_path / ".rollout/next/files"
+    (tmp_path / "inventory.yml").write_text("""\
+all: {vars: {tocsin_starter: {user: alice, webhook: "https://pager.example.org/"}}}
+tocsin_global: {hosts: {g1: {}}}
+tocsin_edge: {hosts: {e1: {tocsin_site: 007}}}
+""")
+    (tmp_path / "group_vars").mkdir()
+    (tmp_path / "group_vars/tocsin_edge.yml").write_text("tocsin_reports_for: {label: shop, sites: [007, 012, no]}\n")
+    status, output = prepare(tmp_path, is_verbose=False)
+    assert status == 0 and "no file uses" not in output
+    assert yaml.safe_load((rendered / "global/global.yml").read_text())["hubs"] == [{"site": "007", "reports_for": ["007", "012", "no"]}]
+
+    people = (config / "people.yml").read_text()
+    (config / "people.yml").write_text(people + "  - {name: carol, groups: [Sre], notify: [{receiver: webhook}]}\n"
+                                       "  - &dave {name: dave, groups: [sre], removed: No, notify: [{receiver: webhook}]}\n"
+                                       "  - {<<: *dave, name: erin, removed: ~}\n")
+    replace(config / "global/global.yml", "members: people(sre)", "members:\n    - carol # new\n    - people(sre)\n    - people(admins)")
+    replace(config / "global/global.yml", "users: people(admins)", "users: [people(admins), carol]")
+    status, output = prepare(tmp_path, is_verbose=False)
+    assert status == 0 and f"people.yml:{people.count('\n') + 1}: no file uses people(Sre)" in " ".join(output.split())
+    written, result = ((directory / "global/global.yml").read_text() for directory in (config, rendered))
+    assert yaml.safe_load(result)["teams"][0]["members"] == ["carol", "alice", "dave", "erin"] and 'users: ["alice", carol]' in result
+    assert written.splitlines().index("access:") == result.splitlines().index("access:")
+
+
+def evaluate(program: str) -> str:
+    """Runs code in the scope of tocsin_render, which is much faster than a play."""
+    return subprocess.run([MODULE_PYTHON, "-B", "-c", f"from tocsin_render import *\n{program}"], cwd=ANSIBLE / "roles/tocsin/library",
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
+
+
+def test_a_group_is_expanded_among_other_names_and_an_unused_one_is_found() -> None:
+    people = b"users:\n- &a {name: ann, groups: [ops], removed: no}\n- {<<: *a, name: bo}\n- {name: cy, groups: [Ops]}"
+    lists = b"flow: [people(ops), cy, bo]\nblock:\n- cy\n- people(ops)\n"
+    output = evaluate(f"people = People({people!r})\nprint(people.expand_lists('', {lists!r}).decode(), people.unused, sep='unused: ')")
+    assert yaml.safe_load(output) == {"flow": ["ann", "cy", "bo"], "block": ["cy", "ann", "bo"], "unused": {"Ops": "people.yml:4"}}
+    assert output.splitlines()[4].startswith("unused")
+
+
+def test_a_site_keeps_its_spelling_in_the_inventory(tmp_path: Path) -> None:
+    inventory = tmp_path / "inventory.yml"
+    program = (f"node = Node('e1', False, 10, 'e1', '', [], {{'sites': [10, False, 3]}})\nrestore_names([node], ['{inventory}'])\n"
+               "print(node.site, *node.reports_for['sites'])")
+    inventory.write_text("all: {vars: {tocsin_site: 012, tocsin_reports_for: {sites: [012, no, 3]}}}\n")
+    assert evaluate(program) == "012 012 no 3\n"
+    inventory.write_text(inventory.read_text() + "other: {vars: {tocsin_site: 10}}\n")
+    assert "inventory.yml:2: Ansible reads 012 and 10 as the same value" in evaluate(program)
+
+
+def test_an_error_in_the_people_file_names_its_line() -> None:
+    assert "people.yml:3: groups must be a list" in evaluate(r"People(b'users:\n- name: bob\n  groups: sre')")
+
+
 def paging_settings(settings, federation, routes):
     """Leaves out the nodes and logins, which the role takes from the inventory, and the names of schedules and standby receivers."""
     receivers = {receiver.pop("name"): receiver for receiver in federation.pop("receivers")}

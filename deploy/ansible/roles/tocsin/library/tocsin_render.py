@@ -3,6 +3,7 @@ Python 3.9."""
 from __future__ import annotations
 
 import base64
+import contextlib
 import copy
 import hashlib
 import json
@@ -36,6 +37,8 @@ CHECKED = {"global.yml", "alertmanager.yml", "federation.yml", "web.yml", "scena
 RESERVED = {"ca.pem", "ca.crl", "node.pem", "node.key", "federation.yml", "web.yml"}
 VAULT = re.compile(rb"(?m)^\s*\$ANSIBLE_VAULT;")
 SITE_MONITOR = {"name": "site-watchdog", "matchers": ['alertname="Watchdog"'], "every": "10m", "wait_for_first": True, "per_site": True}
+TRUE = ("y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE")
+FALSE = ("n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE")
 Files = dict[str, bytes]
 
 
@@ -118,17 +121,46 @@ def read(path: Path, decrypted: Files) -> bytes:
 
 class Plain(str):
     """An unquoted scalar. It is written back unchanged, because PyYAML and tocsin disagree about values such as 09:00 and +4917."""
+    line = 0
+
+    def __bool__(self) -> bool:
+        return self not in ("", "~", "null", "Null", "NULL")
+
+
+class Mapping(dict[str, Any]):
+    line = 0
+    key_lines: dict[str, int]
 
 
 class Loader(yaml.BaseLoader):
     def construct_scalar(self, node: Any) -> Any:
-        return node.value if node.style else Plain(node.value)
+        if node.style:
+            return node.value
+        value = Plain(node.value)
+        value.line = node.start_mark.line + 1
+        return value
 
     def construct_mapping(self, node: Any, deep: bool = False) -> Any:
-        mapping = super().construct_mapping(node, deep)
-        if len(mapping) != len(node.value):
-            raise yaml.MarkedYAMLError(problem="this mapping has a duplicate key", problem_mark=node.start_mark)
+        """The mapping's own keys take precedence over merged ones, and earlier merged ones over later ones."""
+        mapping = Mapping(super().construct_mapping(node, deep))
+        mapping.line, mapping.key_lines = node.start_mark.line + 1, {}
+        for key, _ in node.value:
+            if key.value in mapping.key_lines:
+                raise yaml.MarkedYAMLError(problem="this key is a duplicate", problem_mark=key.start_mark)
+            mapping.key_lines[key.value] = key.start_mark.line + 1
+        if any(key.value == "<<" and not key.style for key, _ in node.value):
+            merged = mapping.pop("<<")
+            for other in merged if isinstance(merged, list) else [merged]:
+                if not isinstance(other, dict):
+                    raise yaml.MarkedYAMLError(problem="<< must be a mapping or a list of mappings", problem_mark=node.start_mark)
+                mapping.update({key: value for key, value in other.items() if key not in mapping})
         return mapping
+
+    def construct_object(self, node: Any, deep: bool = False) -> Any:
+        """Each alias gets its own copy, because the role removes keys from the mappings that it has read."""
+        is_alias = node in self.constructed_objects
+        value = super().construct_object(node, deep)
+        return copy.deepcopy(value) if is_alias else value
 
 
 class Dumper(yaml.SafeDumper):
@@ -137,6 +169,13 @@ class Dumper(yaml.SafeDumper):
 
 
 Dumper.add_representer(Plain, Dumper.represent_plain)
+Dumper.add_representer(Mapping, Dumper.represent_dict)
+
+
+def place(name: str, value: Any, key: str = "") -> str:
+    """Returns FILE:LINE for a mapping, one of its keys, or an unquoted scalar."""
+    line = getattr(value, "key_lines", {}).get(key) or getattr(value, "line", 0)
+    return f"{name}:{line}" if line else name
 
 
 def load(name: str, text: bytes) -> dict[str, Any]:
@@ -159,22 +198,72 @@ def section(name: str, parent: dict[str, Any], key: str, kind: type = dict) -> A
     """Returns a mapping or list in the parent, and creates it if necessary."""
     parent[key] = parent.get(key) or kind()
     if not isinstance(parent[key], kind):
-        raise Invalid(f"{name}: {key} must be a {'list' if kind is list else 'mapping'}")
+        raise Invalid(f"{place(name, parent, key)}: {key} must be a {'list' if kind is list else 'mapping'}")
     return parent[key]
 
 
 def entries(name: str, parent: dict[str, Any], key: str) -> list[dict[str, Any]]:
     found = section(name, parent, key, list)
     if not all(isinstance(entry, dict) for entry in found):
-        raise Invalid(f"{name}: each entry of {key} must be a mapping")
+        raise Invalid(f"{place(name, parent, key)}: each entry of {key} must be a mapping")
     return found
 
 
 def pop_boolean(name: str, parent: dict[str, Any], key: str) -> bool | None:
     value = parent.pop(key, None)
-    if value not in (None, "true", "false"):
-        raise Invalid(f"{name}: {key} must be true or false")
-    return None if value is None else value == "true"
+    if value and value not in TRUE + FALSE:
+        raise Invalid(f"{place(name, parent, key)}: {key} must be true or false")
+    return value in TRUE if value else None
+
+
+def flatten(text: str, start: int, items: list[Any], names: list[list[str]]) -> str:
+    """Returns a flow list to replace the text from start to the last item. Each item stays on its line, and can become several names."""
+    indent = "\n" + " " * (items[0].start_mark.column + 2)
+    parts, seen = [], {item.value for item, group in zip(items, names) if not group and isinstance(item, yaml.ScalarEvent)}
+    for item, group in zip(items, names):
+        words = [json.dumps(name) for name in group if name not in seen] if group else [text[item.start_mark.index:item.end_mark.index]]
+        parts.append(indent * text.count("\n", start, item.start_mark.index) + "".join(f"{word}, " for word in words))
+        seen.update(group)
+        start = item.end_mark.index
+    return "".join(parts).removesuffix(", ")
+
+
+def read_inventory_names(sources: list[str]) -> dict[str, dict[str, str]]:
+    """Ansible reads 010 as 8 and no as False. For each such value in the names of sites and nodes, returns its spellings with FILE:LINE."""
+    found: dict[str, dict[str, str]] = {}
+
+    def visit(path: Path, node: Any, is_name: bool) -> None:
+        if isinstance(node, yaml.MappingNode):
+            for key, value in node.value:
+                visit(path, value, is_name or key.value in ("tocsin_site", "tocsin_name", "tocsin_reports_for"))
+        elif isinstance(node, yaml.SequenceNode):
+            for item in node.value:
+                visit(path, item, is_name)
+        elif is_name and node.tag.endswith((":int", ":bool")):
+            value = yaml.constructor.SafeConstructor().construct_object(node)
+            found.setdefault(str(value), {})[node.value] = f"{path}:{node.start_mark.line + 1}"
+
+    for source in map(Path, sources):
+        directory = source if source.is_dir() else source.parent
+        for path in {source, *source.glob("*.y*ml"), *directory.glob("group_vars/**/*"), *directory.glob("host_vars/**/*")}:
+            with contextlib.suppress(OSError, yaml.YAMLError):  # An inventory can have other formats.
+                visit(path, yaml.compose(path.read_bytes(), yaml.SafeLoader), False)
+    return found
+
+
+def restore_names(nodes: list[Node], sources: list[str]) -> None:
+    names = read_inventory_names(sources)
+
+    def as_written(value: Any) -> Any:
+        spellings = names.get(str(value), {}) if isinstance(value, int) else {}
+        if len(spellings) > 1:
+            raise Invalid(f"{max(spellings.values())}: Ansible reads {' and '.join(sorted(spellings))} as the same value; add quotes")
+        return next((text for text in spellings if text != str(value)), value)
+
+    for node in nodes:
+        node.site, node.name = as_written(node.site), as_written(node.name)
+        if isinstance(node.reports_for, dict) and isinstance(node.reports_for.get("sites"), list):
+            node.reports_for["sites"] = [as_written(site) for site in node.reports_for["sites"]]
 
 
 # ---- people ----
@@ -185,12 +274,14 @@ class People:
         self.hashes: dict[str, str] = {}
         self.edge_hashes: dict[str, str] = {}
         self.groups: dict[str, list[dict[str, Any]]] = {}
+        self.unused: dict[str, str] = {}  # The groups that no file has named, each with FILE:LINE.
         self.removed: list[str] = []
         for user in entries("people.yml", self.document, "users"):
             if not isinstance(user.get("name"), str):
-                raise Invalid("people.yml: each user needs a name")
+                raise Invalid(f"{place('people.yml', user)}: each user needs a name")
             for group in section("people.yml", user, "groups", list):
                 self.groups.setdefault(str(group), []).append(user)
+                self.unused.setdefault(str(group), place("people.yml", user, "groups"))
             del user["groups"]
             if pop_boolean("people.yml", user, "removed"):
                 self.removed.append(user["name"])
@@ -201,30 +292,56 @@ class People:
             if "edge_password_hash" in user:
                 self.edge_hashes[user["name"]] = user.pop("edge_password_hash")
                 if self.edge_hashes[user["name"]] == self.hashes.get(user["name"]):
-                    raise Invalid(f"people.yml: {user['name']} has the same password at the edges as at the global tier, so a compromised "
-                                  "edge could capture it; create edge_password_hash from another password")
+                    raise Invalid(f"{place('people.yml', user, 'edge_password_hash')}: {user['name']} has the same password at the edges "
+                                  "as at the global tier, so a compromised edge could capture it; create edge_password_hash from "
+                                  "another password")
 
     def remaining(self, users: list[dict[str, Any]]) -> list[dict[str, Any]]:
         return [user for user in users if user["name"] not in self.removed]
 
-    def members(self, place: str, value: Any) -> list[dict[str, Any]]:
+    def members(self, name: str, value: Any) -> list[dict[str, Any]]:
         """Returns the users that people(GROUP) stands for, or an empty list for any other value."""
         match = GROUP.fullmatch(value) if isinstance(value, Plain) else None
-        if match and match[1] not in self.groups:
-            raise Invalid(f"{place}: no one is in the group {match[1]}; add the group to a user in people.yml")
-        return self.groups[match[1]] if match else []
+        if not match:
+            return []
+        if match[1] not in self.groups:
+            raise Invalid(f"{place(name, value)}: no one is in the group {match[1]}; add the group to a user in people.yml")
+        self.unused.pop(match[1], None)
+        return self.groups[match[1]]
 
     def expand_lists(self, name: str, content: bytes) -> bytes:
-        """Replaces people(GROUP) with a list of names on the same line, so that check-config reports the operator's line numbers."""
+        """Replaces people(GROUP) with names on the same line, so that check-config reports the operator's line numbers."""
+        def names_for(event: Any) -> list[str]:
+            if not isinstance(event, yaml.ScalarEvent) or event.style:
+                return []
+            return [user["name"] for user in self.members(f"{name}:{event.start_mark.line + 1}", Plain(event.value))]
+
         if b"people(" not in content:
             return content
         load(name, content)
         text = content.decode("utf-8-sig")
-        for token in reversed(list(yaml.scan(text))):
-            if isinstance(token, yaml.ScalarToken) and token.plain:
-                users = self.members(f"{name}:{token.start_mark.line + 1}", Plain(token.value))
-                if users:
-                    text = text[:token.start_mark.index] + json.dumps([user["name"] for user in users]) + text[token.end_mark.index:]
+        edits: list[tuple[int, int, str]] = []
+        collections: list[tuple[Any, list[Any]]] = []
+        for event in yaml.parse(text):
+            if isinstance(event, yaml.NodeEvent) and collections:
+                collections[-1][1].append(event)
+            if isinstance(event, yaml.CollectionStartEvent):
+                collections.append((event, []))
+            if not isinstance(event, yaml.CollectionEndEvent):
+                continue
+            opening, items = collections.pop()
+            names = [names_for(item) for item in items]
+            if isinstance(opening, yaml.MappingStartEvent) or any(isinstance(item, yaml.CollectionStartEvent) for item in items):
+                edits += [(item.start_mark.index, item.end_mark.index, f"&{item.anchor} " * bool(item.anchor) + json.dumps(group))
+                          for item, group in zip(items, names) if group]
+            elif any(names) and opening.flow_style:
+                edits.append((opening.end_mark.index, event.start_mark.index, flatten(text, opening.end_mark.index, items, names)
+                              + "\n " * text.count("\n", items[-1].end_mark.index, event.start_mark.index)))
+            elif any(names):
+                start = text.rindex("-", 0, items[0].start_mark.index)
+                edits.append((start, items[-1].end_mark.index, f"  [{flatten(text, start, items, names)}]"))
+        for start, end, replacement in sorted(edits, reverse=True):
+            text = text[:start] + replacement + text[end:]
         return text.encode()
 
     def expand_standby(self, name: str, federation: dict[str, Any]) -> None:
@@ -248,7 +365,8 @@ class People:
                     continue
                 receiver = next((r for r in receivers if r.get("name") == recipient.get("receiver")), None)
                 if receiver is None:
-                    raise Invalid(f"{name}: the receiver for {recipient['user']} must be defined under receivers in this file")
+                    raise Invalid(f"{place(name, recipient)}: the receiver for {recipient['user']} must be defined under receivers "
+                                  "in this file")
                 copied.append(receiver["name"])
                 for user in self.remaining(users):
                     own = f"{receiver['name']}/{user['name']}"
@@ -265,7 +383,8 @@ def with_contacts(name: str, value: Any, user: dict[str, Any]) -> Any:
     def contact(match: re.Match[str]) -> str:
         contacts = section("people.yml", copy.copy(user), "contacts") | {"name": user["name"]}
         if match[1] not in contacts:
-            raise Invalid(f'{name}: a standby step pages {user["name"]}, who has no contact named "{match[1]}"; add it to people.yml')
+            raise Invalid(f'{place("people.yml", user)}: {user["name"]} has no contact named "{match[1]}", which a standby step in {name} '
+                          "needs; add the contact")
         return str(contacts[match[1]])
 
     if isinstance(value, dict):
@@ -425,7 +544,7 @@ class Deployment:
         if node.reports_for:
             federation["reports_for"] = node.reports_for
             monitors = entries(name, federation, "heartbeats")
-            if not any(monitor.get("per_site") == "true" for monitor in monitors):
+            if not any(monitor.get("per_site") in TRUE for monitor in monitors):
                 monitors.append(SITE_MONITOR)
         self.people.expand_standby(name, federation)
         files["federation.yml"] = dump(federation)
@@ -560,7 +679,7 @@ def read_jobs(path: Path, decrypted: Files) -> dict[str, bool | None]:
     document = load(path.name, read(path, decrypted)) if path.exists() else {}
     jobs = {name: pop_boolean(path.name, document, name) for name in ("renewal", "backups")}
     for key in document:
-        raise Invalid(f"{path.name}: unknown key {key}; use renewal or backups")
+        raise Invalid(f"{place(path.name, document, key)}: unknown key {key}; use renewal or backups")
     return jobs
 
 
@@ -600,6 +719,7 @@ def render(module: AnsibleModule) -> dict[str, Any]:
     directory, output = Path(module.params["directory"]), Path(module.params["output"])
     secrets = directory / "secrets"
     nodes = [Node(**node) for node in module.params["nodes"]]
+    restore_names(nodes, module.params["inventory"])
     check_inventory(nodes)
     for name in ("pki/ca.key", "cluster.key", "rollout.token"):
         if not (secrets / name).exists():  # New secrets would disconnect the nodes that still have the old ones.
@@ -645,6 +765,8 @@ def render(module: AnsibleModule) -> dict[str, Any]:
         for name, content in read_tree(output / "files" / cluster, {}).items():
             write(check / name, content.replace(b"/etc/tocsin/", bytes(check) + b"/") if name in CHECKED else content)
 
+    for group, where in deployment.people.unused.items():
+        module.warn(f"{where}: no file uses people({group}), so this group has no effect. Check its spelling, or remove it.")
     without_login = deployment.people.hashes.keys() - deployment.people.edge_hashes.keys()
     if without_login and any("web.yml" in files for cluster, files in clusters.items() if cluster != "global"):
         module.warn(f"These users cannot log in at the edges: {', '.join(sorted(without_login))}. password_hash applies only to the global "
@@ -676,6 +798,7 @@ def main() -> None:
         "directory": {"type": "path", "required": True},
         "output": {"type": "path", "required": True},
         "nodes": {"type": "list", "elements": "dict", "required": True},
+        "inventory": {"type": "list", "elements": "str", "default": []},
         "decrypted": {"type": "dict", "default": {}, "no_log": True},
         # JSON in Base64. With a mapping, Ansible would also hide every host name and flag in the messages.
         "running": {"type": "str", "default": "e30=", "no_log": True},

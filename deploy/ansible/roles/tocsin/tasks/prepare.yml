@@ -25,6 +25,7 @@
         directory: "{{ tocsin_root }}"
         output: "{{ tocsin_next }}"
         nodes: "{{ tocsin_nodes }}"
+        inventory: "{{ ansible_inventory_sources }}"
         decrypted: "{{ tocsin_decrypted }}"
         running: "{{ tocsin_running | trim }}"
         overwrite: "{{ tocsin_overwrite }}"

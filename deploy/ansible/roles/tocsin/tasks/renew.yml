@@ -4,6 +4,7 @@
     directory: "{{ tocsin_root }}"
     output: "{{ tocsin_root }}/.rollout/renew"
     nodes: "{{ tocsin_nodes }}"
+    inventory: "{{ ansible_inventory_sources }}"
     renew_days: "{{ tocsin_renew_days }}"
     tocsinctl: "{{ tocsin_ctl }}"
     certificates_only: true
