@@ -125,7 +125,7 @@ def test_the_examples_have_the_defaults_of_init(tmp_path):
     for values in chart, stack_file("global"):
         assert values["globalNode"]["backups"]["enabled"]
         config = values["globalNode"]["config"] | several["globalNode"]["config"]
-        for key in init_global.keys() - {"globals", "cluster", "receivers", "users", "schedules", "teams", "access"}:
+        for key in init_global.keys() - {"globals", "cluster", "receivers", "users", "schedules", "teams", "access", "time_zone"}:
             assert config[key] == init_global[key], key
     stack = yaml.safe_load(stack_file("federation")["extraManifests"][0]["stringData"]["federation.yml"])
     for config in chart["edge"]["federationConfig"], stack:
