@@ -37,7 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct ack_link link;
 
     check_alerts(a, text);
-    assert(ack_link_quick(a, text).n >= text.n);
+    assert(ack_link_quick(a, text).n <= text.n); /* The short form replaces the fragment. */
     if (ack_link_parse(STR("/"), text, &link))
         assert(link.key.n > 0 && !str_contains(link.key, STR("/")));
     for (int kind = 0; kind < 8; kind++) {
