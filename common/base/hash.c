@@ -54,6 +54,7 @@ void fnv1a_64_of_four(const struct str v[4], uint64_t ret[4])
 
 uint64_t xxh64(const void *p, size_t n, uint64_t seed)
 {
+    assert(p != NULL || n == 0);
     return XXH64(p, n, seed);
 }
 

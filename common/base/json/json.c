@@ -51,7 +51,9 @@ static struct json_object *to_object(const struct json_view *v)
 
 static struct json_object *to_json_c(const struct json_view *v)
 {
-    switch (v != NULL ? v->kind : JSON_NULL) {
+    if (v == NULL)
+        return NULL;
+    switch (v->kind) {
     case JSON_STRING:
         return abort_if_null(json_object_new_string_len(v->text.p, (int)v->text.n));
     case JSON_OBJECT:

@@ -180,6 +180,7 @@ static void chown_files(const char *data)
         return;
     while ((e = readdir(dir)) != NULL) {
         if (strcmp(e->d_name, "..") != 0 &&
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): the directory is open */
             fchownat(dirfd(dir), e->d_name, st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW) < 0)
             cli_warn("cannot change the owner of %s/%s to the owner of the data directory: %s",
                      data, e->d_name, strerror(errno));

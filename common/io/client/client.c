@@ -49,6 +49,7 @@ void client_queue_update(struct client *c, struct request_queue *l)
         TAILQ_REMOVE(&c->ready, l, link);
     l->ready = ready;
     if (l->queued == 0 && l->in_flight == 0) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): uthash keeps its links valid */
         HASH_DEL(c->queues, l);
         tls_client_free(l->tls);
         client_transport_unref(l->transport);

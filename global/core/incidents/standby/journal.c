@@ -250,6 +250,7 @@ void standby_reports_clear(struct site *site)
     struct standby_report *d, *next;
 
     HASH_ITER (hh, site->standby, d, next) {
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): uthash keeps its links valid */
         HASH_DELETE(hh, site->standby, d);
         VEC_CLEAR(&d->notes);
         VEC_CLEAR(&d->covered);
