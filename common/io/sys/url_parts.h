@@ -1,4 +1,4 @@
-/* Splits HTTP and HTTPS URLs with libcurl's parser, so the parts are those that a request uses. */
+/* Splits HTTP and HTTPS URLs with libcurl's parser, so the result matches the requested URL. */
 #pragma once
 
 #include "common/base/arena.h"
